@@ -57,10 +57,10 @@ public final class BenchMain implements Callable<Integer> {
         BenchSuiteRegistry.ALL.forEach(suite -> commands.addSubcommand(suite.name(), BenchSuiteCommand.of(suite)));
         // The value of --suite can be the name of a subcommand.
         commands.setAllowSubcommandsAsOptionParameters(true);
-        // The whole help would hide the message.
-        commands.setParameterExceptionHandler((refusal, _) -> {
-            CommandLine command = refusal.getCommandLine();
-            command.getErr().println(refusal.getMessage());
+        // Prints only a hint, because the full usage text would bury the error message.
+        commands.setParameterExceptionHandler((error, _) -> {
+            CommandLine command = error.getCommandLine();
+            command.getErr().println(error.getMessage());
             command.getErr().println("See ./synap " + command.getCommandSpec().qualifiedName() + " --help");
             return CommandLine.ExitCode.USAGE;
         });
@@ -85,7 +85,7 @@ public final class BenchMain implements Callable<Integer> {
         if (name.equals("all")) {
             return BenchSuiteRegistry.ALL.stream();
         }
-        return Stream.of(BenchSuiteRegistry.named(name)
+        return Stream.of(BenchSuiteRegistry.findByName(name)
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(),
                         "unknown suite " + name + "; the suites are "

@@ -46,7 +46,7 @@ final class BenchOutputOptions {
     @SuppressWarnings("NullAway.Init")
     BenchOutputOptions() {}
 
-    /** Creates the folders before anything is measured, so that a wrong path does not cost the results. */
+    /** Creates the output folders before measuring, so that an invalid path fails early and no results are lost. */
     void prepare() {
         for (Path file :
                 Stream.of(json, markdown, html).filter(Objects::nonNull).toList()) {

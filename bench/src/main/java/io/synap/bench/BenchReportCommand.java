@@ -26,8 +26,8 @@ final class BenchReportCommand implements Callable<Integer> {
     @Parameters(
             arity = "1..*",
             paramLabel = "RESULTS",
-            description = "Files of --json, or folders of --out. A row of a later one replaces that of an earlier one.")
-    private List<Path> stored;
+            description = "Files written by --json, or folders written by --out. For duplicate rows, the last path wins.")
+    private List<Path> resultPaths;
 
     @Mixin
     private final BenchOutputOptions outputs = new BenchOutputOptions();
@@ -40,7 +40,7 @@ final class BenchReportCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         BenchmarkReport report = new BenchmarkReport();
         try {
-            for (Path path : stored) {
+            for (Path path : resultPaths) {
                 if (!Files.exists(path)) {
                     throw new IOException(path + " does not exist");
                 }

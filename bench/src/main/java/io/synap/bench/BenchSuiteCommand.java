@@ -8,7 +8,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bench kv} and its like: one suite of the registry. */
+/** The subcommand that runs one registered suite, such as {@code bench kv}. */
 @Command(mixinStandardHelpOptions = true, sortOptions = false)
 final class BenchSuiteCommand implements Callable<Integer> {
     private final BenchSuiteRegistry.Entry suite;

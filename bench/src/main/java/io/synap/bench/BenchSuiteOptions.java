@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of {@code bench --suite} and of the subcommand of each suite, and the run that they describe. */
+/** Holds the options shared by {@code bench --suite} and the per-suite subcommands, and runs the selected suites. */
 final class BenchSuiteOptions {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -40,7 +40,7 @@ final class BenchSuiteOptions {
     @Option(
             names = {"--alone", "--no-redis"},
             description = "Measure only Synap, as --peers none.")
-    private boolean alone;
+    private boolean synapOnly;
 
     @Option(
             names = "--against-home",
@@ -76,7 +76,7 @@ final class BenchSuiteOptions {
     @Option(
             names = "--rate",
             defaultValue = "20000",
-            description = "The requests per second during snapshots and copies (default: ${DEFAULT-VALUE}).")
+            description = "The requests per second during snapshots and full syncs (default: ${DEFAULT-VALUE}).")
     private double rate;
 
     @Option(
@@ -84,17 +84,17 @@ final class BenchSuiteOptions {
             description = "For kv: the RESP port of a running server, which is measured instead of a started one.")
     private @Nullable Integer port;
 
-    @Option(names = "--http-port", defaultValue = "15500", description = "Its HTTP port (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--http-port", defaultValue = "15500", description = "The running server's HTTP port (default: ${DEFAULT-VALUE}).")
     private int httpPort;
 
-    @Option(names = "--pid", description = "Its process id (default: from INFO).")
+    @Option(names = "--pid", description = "The running server's process id (default: from INFO).")
     private @Nullable Long pid;
 
     /** picocli sets the fields. */
     @SuppressWarnings("NullAway.Init")
     BenchSuiteOptions() {}
 
-    /** For the help. */
+    /** Lists the valid {@code --peers} values in the help text. */
     static final class PeerNames implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -105,26 +105,26 @@ final class BenchSuiteOptions {
     /** Measures the suites and writes the results; returns the exit code. */
     int measure(List<BenchSuiteRegistry.Entry> suites, BenchmarkOptions common)
             throws IOException, InterruptedException {
-        BenchRunSettings runSettings = request(common);
-        CompetitorSelection chosen = baseline == null
+        BenchRunSettings runSettings = runSettings(common);
+        CompetitorSelection competitors = baseline == null
                 ? competitorSelection()
                 : competitorSelection().withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
         if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
-            throw refusal("--port works only with the suite kv");
+            throw usageError("--port works only with the suite kv");
         }
         boolean failed = false;
-        try (ChildProcessRegistry children = common.children()) {
-            SuitePlan.Ours ours = members -> members > 1 ? common.cluster(children, members) : ours(common, children);
-            BenchSuiteRunner runner = new BenchSuiteRunner(children, ours, runSettings, common.progress());
-            for (var suite : rows(suites, children, ours).entrySet()) {
-                BenchSuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), chosen);
+        try (ChildProcessRegistry children = common.openProcessRegistry()) {
+            SuitePlan.Ours synap = members -> members > 1 ? common.clusterProvider(children, members) : synapProvider(common, children);
+            BenchSuiteRunner runner = new BenchSuiteRunner(children, synap, runSettings, common.progress());
+            for (var suite : selectRows(suites, children, synap).entrySet()) {
+                BenchSuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), competitors);
                 failed |= common.publish(suite.getKey().suite(), outcome.rows(), outcome.versions()) != 0;
             }
         }
         return failed ? 1 : 0;
     }
 
-    private BenchRunSettings request(BenchmarkOptions common) {
+    private BenchRunSettings runSettings(BenchmarkOptions common) {
         requirePositive("--rounds", common.rounds());
         requirePositive("--seconds", seconds);
         requirePositive("--keys", keys);
@@ -135,35 +135,35 @@ final class BenchSuiteOptions {
 
     private void requirePositive(String option, @Nullable Number value) {
         if (value != null && value.longValue() < 1) {
-            throw refusal(option + " must be at least 1");
+            throw usageError(option + " must be at least 1");
         }
     }
 
     private CompetitorSelection competitorSelection() {
         try {
-            return alone ? CompetitorSelection.NONE : CompetitorSelection.parse(peers);
+            return synapOnly ? CompetitorSelection.NONE : CompetitorSelection.parse(peers);
         } catch (IllegalArgumentException e) {
-            throw refusal("--peers: " + e.getMessage());
+            throw usageError("--peers: " + e.getMessage());
         }
     }
 
-    private BenchServerProvider ours(BenchmarkOptions common, ChildProcessRegistry children) {
+    private BenchServerProvider synapProvider(BenchmarkOptions common, ChildProcessRegistry children) {
         return port != null
                 ? new ExternalServerProvider(port, httpPort, pid == null ? OptionalLong.empty() : OptionalLong.of(pid))
-                : common.ours(children);
+                : common.synapProvider(children);
     }
 
-    /** The subcommand of a suite has all its rows by default. */
-    private Map<BenchSuiteRegistry.Entry, List<String>> rows(
-            List<BenchSuiteRegistry.Entry> suites, ChildProcessRegistry children, SuitePlan.Ours ours) {
+    /** Selects the rows to measure in each suite. A suite's subcommand selects all of its rows by default. */
+    private Map<BenchSuiteRegistry.Entry, List<String>> selectRows(
+            List<BenchSuiteRegistry.Entry> suites, ChildProcessRegistry children, SuitePlan.Ours synap) {
         try {
-            return BenchSuiteRegistry.choose(suites, rows, spec.parent() != null, children, ours);
+            return BenchSuiteRegistry.selectRows(suites, rows, spec.parent() != null, children, synap);
         } catch (IllegalArgumentException e) {
-            throw refusal("--rows: " + e.getMessage());
+            throw usageError("--rows: " + e.getMessage());
         }
     }
 
-    private ParameterException refusal(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of all commands that measure, and the output of their results. */
+/** Holds the options shared by all benchmark commands, and publishes their results. */
 final class BenchmarkOptions {
     private static final int ROUNDS = 3;
 
@@ -33,13 +33,13 @@ final class BenchmarkOptions {
 
     @Option(
             names = "--rounds",
-            description = "The number of measurements per figure; the result is their median (default: 3, quick: 1).")
+            description = "The number of measurements per metric; the result is their median (default: 3, quick: 1).")
     private @Nullable Integer rounds;
 
     @Option(
             names = "--quick",
             description =
-                    "Do only a fraction of the work, to check that the benchmark runs; the figures are not reliable.")
+                    "Do only a fraction of the work, to check that the benchmark runs; the results are not reliable.")
     private boolean quick;
 
     @Option(names = "--set", paramLabel = "path=value", description = "A setting for the Synap server, in every row.")
@@ -87,15 +87,18 @@ final class BenchmarkOptions {
         return quick;
     }
 
-    /** All processes and folders of a run; must be closed at its end. */
-    ChildProcessRegistry children() throws IOException, InterruptedException {
+    /** Creates the registry of a run's child processes and temporary folders. The caller must close it. */
+    ChildProcessRegistry openProcessRegistry() throws IOException, InterruptedException {
         outputs.prepare();
-        ChildProcessRegistry children = new ChildProcessRegistry(workFolder, pinning()).closedAtExit();
+        ChildProcessRegistry children = new ChildProcessRegistry(workFolder, pinning()).withShutdownHook();
         pinning().pinThisProcess(children);
         return children;
     }
 
-    /** It is chosen once, because this process sees only the CPUs of the generator afterwards. */
+    /**
+     * Returns the CPU pinning. The result is cached, because once pinned, this process sees only the load generator's
+     * CPUs.
+     */
     private CpuPinning pinning() throws IOException {
         if (pin && noPin) {
             throw new ParameterException(spec.commandLine(), "--pin and --no-pin exclude each other");
@@ -111,12 +114,12 @@ final class BenchmarkOptions {
     }
 
     /** The Synap server, started with its launcher. */
-    BenchServerProvider ours(ChildProcessRegistry children) {
+    BenchServerProvider synapProvider(ChildProcessRegistry children) {
         return new SynapLauncher(children, home(), settings);
     }
 
     /** Several Synap servers that form a cluster. */
-    BenchServerProvider cluster(ChildProcessRegistry children, int members) {
+    BenchServerProvider clusterProvider(ChildProcessRegistry children, int members) {
         return new SynapClusterLauncher(children, home(), settings, members);
     }
 
@@ -125,7 +128,7 @@ final class BenchmarkOptions {
     }
 
     Path launcherFolder(String option, Path folder) {
-        return SynapHome.in(folder)
+        return SynapHome.findIn(folder)
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(), option + ": " + folder + " has neither synap nor bin/synap"));
     }
@@ -146,7 +149,7 @@ final class BenchmarkOptions {
     /** Prints the results of a suite, and writes the files with all suites so far; returns the exit code. */
     int publish(BenchmarkSuite suite, List<BenchScenarioResult> rows, String peerVersions) throws IOException {
         BenchSuiteResults results = new BenchSuiteResults(
-                MachineInfo.describe(peerVersions, workFolder, pinning(), Clock.systemUTC()), commandTyped(), rows);
+                MachineInfo.describe(peerVersions, workFolder, pinning(), Clock.systemUTC()), originalCommandLine(), rows);
         PrintWriter out = spec.commandLine().getOut();
         out.print(TextResultsWriter.render(results));
         out.flush();
@@ -155,7 +158,7 @@ final class BenchmarkOptions {
         return results.failed() ? 1 : 0;
     }
 
-    private String commandTyped() {
+    private String originalCommandLine() {
         return "./synap bench "
                 + String.join(" ", spec.root().commandLine().getParseResult().originalArgs());
     }

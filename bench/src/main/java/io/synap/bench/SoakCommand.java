@@ -33,7 +33,7 @@ import picocli.CommandLine.TypeConversionException;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "A long run with load on all families, churn, slow consumers and kills.",
+            "A soak test with mixed workloads, churn, slow consumers and server kills.",
             "Exits with 1 if an acknowledged write is lost, a request fails without a kill, the servers do not keep"
                     + " up, or memory, files, threads, disk or latency keep growing."
         })
@@ -52,7 +52,10 @@ final class SoakCommand implements Callable<Integer> {
     private static final int RATE_MAX = 20_000;
     private static final String FSYNC = "persistence.fsync=";
 
-    /** The clients would warn at each kill. The field keeps the logger, and so its level. */
+    /**
+     * Silences the client warnings caused by kills. The strong reference keeps the logger and its level from being
+     * garbage-collected.
+     */
     private static final Logger CLIENT_LOG = Logger.getLogger("io.synap.client");
 
     @Spec
@@ -60,7 +63,7 @@ final class SoakCommand implements Callable<Integer> {
 
     @Option(
             names = "--night",
-            description = "Add jobs, a schedule, records of requests, and incidents with alerts. The defaults are then"
+            description = "Add jobs, a schedule, request records, and incidents with alerts. The defaults are then"
                     + " --for 1h --nodes 3 --rate 160 --kill-every 4m.")
     private boolean night;
 
@@ -76,7 +79,7 @@ final class SoakCommand implements Callable<Integer> {
 
     @Option(
             names = "--rate",
-            description = "Steps a second, of all families together; a step is a write and the check of an earlier"
+            description = "Steps per second across all workloads; a step is a write and the check of an earlier"
                     + " one (default: 400).")
     private @Nullable Integer rate;
 
@@ -92,17 +95,17 @@ final class SoakCommand implements Callable<Integer> {
             names = "--warm-up",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "How long a process may grow before it is judged (default: a quarter of the run, from 1m to"
+            description = "The warm-up time that leak detection ignores (default: a quarter of the run, from 1m to"
                     + " 10m).")
     private @Nullable Duration warmUp;
 
     @Option(
             names = "--busy-machine",
-            description = "Other programs may stall the servers: report latency without judging it, and tolerate rare"
-                    + " failed requests and elections. Losses and leaks remain faults.")
+            description = "Other programs may stall the servers: report latency without checking it, and tolerate rare"
+                    + " failed requests and elections. Lost writes and leaks still fail the run.")
     private boolean busyMachine;
 
-    @Option(names = "--seed", description = "Decides the values and which followers are killed (default: random).")
+    @Option(names = "--seed", description = "The random seed for values and for the choice of followers to kill (default: random).")
     private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
 
     @Mixin
@@ -112,19 +115,19 @@ final class SoakCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init")
     SoakCommand() {}
 
-    /** Reads a time with its unit. */
+    /** Parses a duration such as {@code 90s}, {@code 10m} or {@code 1h}. */
     static final class DurationConverter implements ITypeConverter<Duration> {
-        private static final Pattern FORM = Pattern.compile("(\\d{1,5})([smh])");
-        private static final Map<String, Long> SECONDS = Map.of("s", 1L, "m", 60L, "h", 3600L);
+        private static final Pattern DURATION_PATTERN = Pattern.compile("(\\d{1,5})([smh])");
+        private static final Map<String, Long> SECONDS_PER_UNIT = Map.of("s", 1L, "m", 60L, "h", 3600L);
 
         @Override
         public Duration convert(String text) {
-            Matcher time = FORM.matcher(text);
+            Matcher time = DURATION_PATTERN.matcher(text);
             if (!time.matches()) {
                 throw new TypeConversionException("'" + text + "' is not a time such as 90s, 10m or 1h");
             }
             return Duration.ofSeconds(
-                    Long.parseLong(time.group(1)) * Objects.requireNonNull(SECONDS.get(time.group(2))));
+                    Long.parseLong(time.group(1)) * Objects.requireNonNull(SECONDS_PER_UNIT.get(time.group(2))));
         }
     }
 
@@ -132,10 +135,10 @@ final class SoakCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         SoakPlan plan = plan();
         CLIENT_LOG.setLevel(Level.SEVERE);
-        say("soak: " + plan.describe());
-        try (ChildProcessRegistry children = common.children()) {
-            SynapLauncher synapLauncher = (SynapLauncher) common.ours(children);
-            return common.publish(BenchmarkSuite.SOAK, SoakRunner.run(plan, synapLauncher, children, this::say), "no peers");
+        printProgress("soak: " + plan.describe());
+        try (ChildProcessRegistry children = common.openProcessRegistry()) {
+            SynapLauncher synapLauncher = (SynapLauncher) common.synapProvider(children);
+            return common.publish(BenchmarkSuite.SOAK, SoakRunner.run(plan, synapLauncher, children, this::printProgress), "no peers");
         }
     }
 
@@ -158,8 +161,8 @@ final class SoakCommand implements Callable<Integer> {
         String fsync = settings.stream()
                 .filter(setting -> setting.startsWith(FSYNC))
                 .reduce(FSYNC + "always", (_, later) -> later);
-        boolean syncs = servers > 1 || fsync.equals(FSYNC + "always");
-        require(syncs || !night, "--night on a single server needs " + FSYNC + "always");
+        boolean durableWrites = servers > 1 || fsync.equals(FSYNC + "always");
+        require(durableWrites || !night, "--night on a single server needs " + FSYNC + "always");
         return new SoakPlan(
                 time,
                 Objects.requireNonNullElse(
@@ -168,7 +171,7 @@ final class SoakCommand implements Callable<Integer> {
                 servers,
                 steps,
                 Optional.ofNullable(killEvery == null && night ? NIGHT_KILL_EVERY : killEvery),
-                syncs,
+                durableWrites,
                 night,
                 busyMachine,
                 seed);
@@ -180,7 +183,7 @@ final class SoakCommand implements Callable<Integer> {
         }
     }
 
-    private void say(String line) {
+    private void printProgress(String line) {
         common.progress().println(line);
         common.progress().flush();
     }

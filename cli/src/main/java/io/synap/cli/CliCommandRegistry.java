@@ -54,23 +54,23 @@ import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands to a server, which a program adds to its command line. Stateless. */
+/** Registers the client commands (those that connect to a server) with a program's picocli command line. Stateless. */
 public final class CliCommandRegistry {
-    /** Commands that need all others. */
+    /** Commands that need the complete command tree to be built. */
     private static final Set<String> NEED_FULL_TREE = Set.of("completion", "help", "shell");
 
     private CliCommandRegistry() {}
 
     /**
-     * Adds all commands to a root command, and sets how all commands of the line parse arguments and report errors.
-     * Failures of the program's own commands go to the handler that the line had before.
+     * Adds the client commands to a root command, and configures argument parsing and error reporting for the whole
+     * tree. Failures of the program's own commands go to the previously installed handler.
      *
-     * @param arguments if there are any, commands that they do not name may be left out
+     * @param arguments the command-line arguments; if there are any, commands that they do not name may be omitted
      */
     public static void addTo(CommandLine commandLine, CliContext context, String... arguments) {
-        CommandLine.IExecutionExceptionHandler previous = commandLine.getExecutionExceptionHandler();
+        CommandLine.IExecutionExceptionHandler previousHandler = commandLine.getExecutionExceptionHandler();
         List<String> words = List.of(arguments);
-        Map<String, Supplier<CliCommandNode>> commands = commands();
+        Map<String, Supplier<CliCommandNode>> commands = commandFactories();
         String first = words.isEmpty() ? "" : words.getFirst();
         boolean buildsOneCommand = !NEED_FULL_TREE.contains(first)
                 && (commands.containsKey(first) || commandLine.getSubcommands().containsKey(first));
@@ -93,15 +93,15 @@ public final class CliCommandRegistry {
             commandLine.addSubcommand("version", version);
         }
         CliErrorReporter errorReporter = new CliErrorReporter(context);
-        IParameterExceptionHandler usage = (e, _) -> errorReporter.report(e, e.getCommandLine());
-        commandLine.setParameterExceptionHandler(usage)
+        IParameterExceptionHandler usageErrorHandler = (e, _) -> errorReporter.report(e, e.getCommandLine());
+        commandLine.setParameterExceptionHandler(usageErrorHandler)
                 .setExecutionExceptionHandler(
                         (failure, command, parsed) -> command.getCommand() instanceof CliInvocation
                                 ? errorReporter.report(failure, command)
-                                : previous.handleExecutionException(failure, command, parsed))
+                                : previousHandler.handleExecutionException(failure, command, parsed))
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .registerConverter(Duration.class, CliCommandRegistry::duration)
+                .registerConverter(Duration.class, CliCommandRegistry::parseDuration)
                 .registerConverter(Path.class, FilePaths::of)
                 .setOut(writer(context.out()))
                 .setErr(writer(context.err()))
@@ -113,13 +113,16 @@ public final class CliCommandRegistry {
         CommandLine parent = commandLine.getSubcommands().get(group);
         if (parent != null) {
             parent.addSubcommand(command.get())
-                    .registerConverter(Duration.class, CliCommandRegistry::duration)
+                    .registerConverter(Duration.class, CliCommandRegistry::parseDuration)
                     .registerConverter(Path.class, FilePaths::of);
         }
     }
 
-    /** By name, so that only those are built that are needed: building all takes most of the start. */
-    private static Map<String, Supplier<CliCommandNode>> commands() {
+    /**
+     * Returns the command factories by name. Commands are built lazily, because building all of them dominates startup
+     * time.
+     */
+    private static Map<String, Supplier<CliCommandNode>> commandFactories() {
         Map<String, Supplier<CliCommandNode>> factories = new LinkedHashMap<>();
         factories.put("kv", KvCliCommands::group);
         CollectionCliCommands.addTo(factories);
@@ -169,7 +172,7 @@ public final class CliCommandRegistry {
         return commandLine;
     }
 
-    private static Duration duration(String text) {
+    private static Duration parseDuration(String text) {
         try {
             return Durations.parse(text);
         } catch (IllegalArgumentException e) {

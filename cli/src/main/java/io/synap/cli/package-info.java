@@ -1,4 +1,4 @@
-/** The commands of the command line that use a running server. */
+/** The client commands of the CLI, which connect to a running server. */
 @NullMarked
 package io.synap.cli;
 

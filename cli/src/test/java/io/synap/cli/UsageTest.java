@@ -66,7 +66,7 @@ final class UsageTest {
                 "pubsub subscribe a --policy drop-oldes | use one of disconnect, drop-oldest   | did you mean"
                         + " drop-oldest?",
             })
-    void errorsHaveAHintWithSimilarWords(String line, String message, String hint) {
+    void usageErrorsSuggestSimilarCommandsOrValues(String line, String message, String hint) {
         assertThat(run(line.split(" ", -1))).isEqualTo(2);
         assertThat(errors().lines()).hasSize(2);
         assertThat(errors())
@@ -84,7 +84,7 @@ final class UsageTest {
     }
 
     @Test
-    void aProxyWithoutItsServerIsLikeAMissingServer() throws IOException {
+    void proxy502ExitsWithServerUnreachableCode() throws IOException {
         HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         proxy.createContext("/", request -> {
             request.sendResponseHeaders(502, -1);
@@ -104,7 +104,7 @@ final class UsageTest {
     }
 
     @Test
-    void aMissingServerIsReportedAtOnce() throws IOException {
+    void refusedConnectionPrintsNotConnectedAndExitsWith4() throws IOException {
         int port;
         InetAddress loopback = InetAddress.getLoopbackAddress();
         // The local port of a connection refuses connections, and no other process can take it.

@@ -46,21 +46,21 @@ public final class ClientOptions {
     }
 
     /** The maximum time for a call, including connecting and retries. Default: 10 seconds. */
-    public ClientOptions deadline(Duration most) {
-        deadline = positive("deadline", most);
+    public ClientOptions deadline(Duration max) {
+        deadline = requirePositive("deadline", max);
         return this;
     }
 
     /** The timeout for one attempt to connect. Default: 5 seconds. */
-    public ClientOptions connectTimeout(Duration most) {
-        connectTimeout = positive("connectTimeout", most);
+    public ClientOptions connectTimeout(Duration max) {
+        connectTimeout = requirePositive("connectTimeout", max);
         return this;
     }
 
-    /** The pause between rounds of attempts to connect; it doubles each time. Default: from 50 ms to 5 seconds. */
-    public ClientOptions backoff(Duration least, Duration most) {
-        backoffMin = positive("backoff", least);
-        backoffMax = positive("backoff", most);
+    /** Sets the exponential backoff between rounds of connection attempts. Default: from 50 ms to 5 seconds. */
+    public ClientOptions backoff(Duration min, Duration max) {
+        backoffMin = requirePositive("backoff", min);
+        backoffMax = requirePositive("backoff", max);
         return this;
     }
 
@@ -69,14 +69,14 @@ public final class ClientOptions {
      * 5 and 15 seconds.
      */
     public ClientOptions keepAlive(Duration ping, Duration silence) {
-        pingEvery = positive("ping", ping);
-        silenceMax = positive("silence", silence);
+        pingEvery = requirePositive("ping", ping);
+        silenceMax = requirePositive("silence", silence);
         return this;
     }
 
     /**
-     * The maximum number of calls that wait for an answer: a power of two up to 4,096. The same number of calls may
-     * wait to be sent. Default: 4,096.
+     * The maximum number of in-flight calls: a power of two up to 4,096. The same number of calls may wait in the send
+     * queue. Default: 4,096.
      */
     public ClientOptions inFlightMax(int calls) {
         WebSocketOptions.checkInFlight(calls);
@@ -89,14 +89,14 @@ public final class ClientOptions {
      * for not at all. Then the call fails with TOO_MANY_IN_FLIGHT. Default: the call's deadline while the client is
      * connected, else zero.
      */
-    public ClientOptions blockMax(Duration most) {
-        blockMax = Optional.of(notNegative("blockMax", most));
+    public ClientOptions blockMax(Duration max) {
+        blockMax = Optional.of(requireNonNegative("blockMax", max));
         return this;
     }
 
     /** The timeout of {@link SynapClient#close} for completing earlier calls. Default: 5 seconds. */
-    public ClientOptions closeMax(Duration most) {
-        closeMax = notNegative("closeMax", most);
+    public ClientOptions closeMax(Duration max) {
+        closeMax = requireNonNegative("closeMax", max);
         return this;
     }
 
@@ -112,16 +112,13 @@ public final class ClientOptions {
         return this;
     }
 
-    /**
-     * Trusts a server if an authority in this PEM file has signed its certificate. Default: the authorities that Java
-     * trusts.
-     */
+    /** Trusts server certificates that are signed by a CA in this PEM file. Default: the JVM trust store. */
     public ClientOptions certificateAuthority(Path file) {
         tls = new TlsFiles(Optional.of(file), tls.identity());
         return this;
     }
 
-    /** Identifies the client with a certificate, for servers that ask for one. Both files have the format PEM. */
+    /** Sets the client certificate and private key for mutual TLS. Both files are in PEM format. */
     public ClientOptions clientCertificate(Path certificate, Path key) {
         tls = new TlsFiles(tls.authorities(), Optional.of(new TlsFiles.Identity(certificate, key)));
         return this;
@@ -142,20 +139,20 @@ public final class ClientOptions {
 
     /** Logs in with an API key or a token that is requested for each connection, because tokens expire. */
     public ClientOptions key(Supplier<String> source) {
-        authorization = () -> "Bearer " + checked(source.get());
+        authorization = () -> "Bearer " + requireValidKey(source.get());
         return this;
     }
 
-    private static String checked(String key) {
+    private static String requireValidKey(String key) {
         if (key.isEmpty() || key.chars().anyMatch(Character::isISOControl)) {
-            throw new IllegalArgumentException("a key is not empty and has no line breaks");
+            throw new IllegalArgumentException("a key must not be empty or contain line breaks");
         }
         return key;
     }
 
     /** Runs subscribers and handlers. The client does not shut it down. Default: virtual threads. */
-    public ClientOptions executor(Executor other) {
-        executor = Objects.requireNonNull(other, "executor");
+    public ClientOptions executor(Executor callbackExecutor) {
+        executor = Objects.requireNonNull(callbackExecutor, "executor");
         return this;
     }
 
@@ -165,14 +162,14 @@ public final class ClientOptions {
         return this;
     }
 
-    private static Duration notNegative(String name, Duration value) {
+    private static Duration requireNonNegative(String name, Duration value) {
         if (value.isNegative()) {
             throw new IllegalArgumentException(name + " must not be negative, but is " + value);
         }
         return value;
     }
 
-    static Duration positive(String name, Duration value) {
+    static Duration requirePositive(String name, Duration value) {
         if (value.isNegative() || value.isZero()) {
             throw new IllegalArgumentException(name + " must be positive, not " + value);
         }

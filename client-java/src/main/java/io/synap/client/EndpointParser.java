@@ -13,27 +13,27 @@ final class EndpointParser {
 
     static URI parse(String address) {
         try {
-            URI given = new URI(address.contains("://") ? address : "ws://" + address);
-            String host = given.getHost();
+            URI uri = new URI(address.contains("://") ? address : "ws://" + address);
+            String host = uri.getHost();
             if (host == null) {
-                throw wrong(address);
+                throw invalidEndpoint(address);
             }
-            int port = given.getPort() < 0 ? PORT : given.getPort();
-            return new URI(scheme(given.getScheme(), address), null, host, port, PATH, null, null);
+            int port = uri.getPort() < 0 ? PORT : uri.getPort();
+            return new URI(scheme(uri.getScheme(), address), null, host, port, PATH, null, null);
         } catch (URISyntaxException e) {
-            throw wrong(address);
+            throw invalidEndpoint(address);
         }
     }
 
-    private static String scheme(String given, String address) {
-        return switch (given.toLowerCase(Locale.ROOT)) {
+    private static String scheme(String inputScheme, String address) {
+        return switch (inputScheme.toLowerCase(Locale.ROOT)) {
             case "ws", "http" -> "ws";
             case "wss", "https" -> "wss";
-            default -> throw wrong(address);
+            default -> throw invalidEndpoint(address);
         };
     }
 
-    private static IllegalArgumentException wrong(String address) {
+    private static IllegalArgumentException invalidEndpoint(String address) {
         return new IllegalArgumentException(
                 "invalid endpoint: '" + address + "'; write host:port, ws://host:port, or wss://host:port for TLS");
     }

@@ -89,9 +89,9 @@ public final class SynapClient implements AutoCloseable {
                 Objects.requireNonNull(transport, "transport"), Objects.requireNonNull(options, "options"));
     }
 
-    /** The same client with another deadline for calls. Closing one of them closes both. */
+    /** Returns a view of this client with a different call deadline. Closing either closes both. */
     public SynapClient within(Duration deadline) {
-        return new SynapClient(caller.within(ClientOptions.positive("deadline", deadline)), executor);
+        return new SynapClient(caller.within(ClientOptions.requirePositive("deadline", deadline)), executor);
     }
 
     /**
@@ -105,32 +105,32 @@ public final class SynapClient implements AutoCloseable {
         return new SynapClient(caller.durable(Objects.requireNonNull(durability, "durability")), executor);
     }
 
-    /** Keys with text values. */
+    /** Returns the key-value API for string values. */
     public Kv<String> kv() {
         return kv(Codec.text());
     }
 
-    /** Keys with values of another type. */
+    /** Returns the key-value API for values of the codec's type. */
     public <V> Kv<V> kv(Codec<V> codec) {
         return new Kv<>(caller, executor, codec);
     }
 
-    /** Rooms whose events contain text. */
+    /** Returns the room (event stream) API for string data. */
     public Rooms<String> rooms() {
         return rooms(Codec.text());
     }
 
-    /** Rooms whose events contain data of another type. */
+    /** Returns the room (event stream) API for data of the codec's type. */
     public <T> Rooms<T> rooms(Codec<T> codec) {
         return new Rooms<>(caller, executor, codec);
     }
 
-    /** Topics whose events contain text. */
+    /** Returns the partitioned topic API for string data. */
     public Topics<String> topics() {
         return topics(Codec.text());
     }
 
-    /** Topics whose events contain data of another type. */
+    /** Returns the partitioned topic API for data of the codec's type. */
     public <T> Topics<T> topics(Codec<T> codec) {
         return new Topics<>(caller, executor, codec);
     }
@@ -140,17 +140,17 @@ public final class SynapClient implements AutoCloseable {
         return new Groups(caller);
     }
 
-    /** Pub/sub channels with text messages. */
+    /** Returns the pub/sub API for string messages. */
     public PubSub<String> pubsub() {
         return pubsub(Codec.text());
     }
 
-    /** Pub/sub channels with messages of another type. */
+    /** Returns the pub/sub API for messages of the codec's type. */
     public <T> PubSub<T> pubsub(Codec<T> codec) {
         return new PubSub<>(caller, executor, codec);
     }
 
-    /** The members that are present in a room. */
+    /** Returns the presence API, which tracks the members of rooms. */
     public Presence presence() {
         return new Presence(caller, executor);
     }
@@ -175,7 +175,7 @@ public final class SynapClient implements AutoCloseable {
         return new SortedSets<>(caller, codec);
     }
 
-    /** Strings as arrays of bits. */
+    /** Returns the bitmap API. */
     public Bitmaps bitmaps() {
         return new Bitmaps(caller);
     }
@@ -205,17 +205,17 @@ public final class SynapClient implements AutoCloseable {
         return new Changes(caller, executor);
     }
 
-    /** Log analysis. */
+    /** Returns the log analysis API. */
     public Logs logs() {
         return new Logs(caller, executor);
     }
 
-    /** Queues with text messages. */
+    /** Returns the queue API for string messages. */
     public Queues<String> queues() {
         return queues(Codec.text());
     }
 
-    /** Queues with messages of another type. */
+    /** Returns the queue API for messages of the codec's type. */
     public <T> Queues<T> queues(Codec<T> codec) {
         return new Queues<>(caller, executor, codec);
     }
@@ -229,8 +229,8 @@ public final class SynapClient implements AutoCloseable {
             return caller.call(Command.once(name), arguments);
         }
         Duration wait = Duration.ofMillis(Math.min(millis, WAIT_MILLIS_MAX));
-        Caller including = caller.within(caller.deadline().minus(wait));
-        return including.take(Command.once(name), arguments, wait, WireValue::tree, _ -> {
+        Caller adjustedCaller = caller.within(caller.deadline().minus(wait));
+        return adjustedCaller.take(Command.once(name), arguments, wait, WireValue::tree, _ -> {
             throw new IllegalStateException("the client cannot undo a command that it does not know");
         });
     }

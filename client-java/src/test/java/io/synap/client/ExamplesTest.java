@@ -49,7 +49,7 @@ final class ExamplesTest {
     }
 
     @Test
-    void anExampleThatIsWrongIsFound() throws IOException {
+    void compileErrorInExampleIsReportedWithFileAndLine() throws IOException {
         Path document = Files.writeString(classes.resolve("java.md"), """
             Text.
 
@@ -102,7 +102,7 @@ final class ExamplesTest {
         };
     }
 
-    /** The packages of the client, and those that every program has. */
+    /** Returns the packages that examples may use without imports: the client's packages and common JDK packages. */
     private static List<String> packages() throws IOException {
         List<String> packages = new ArrayList<>(List.of(
                 "com.fasterxml.jackson.core.type",

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Collections behave like Java's, and are the same after a replay and in images that are taken while they change. */
+/** Checks collections against a reference model, after log replay, and in shard images taken during writes. */
 class CollectionModelTest {
     private static final ShardDigestRange PART = new ShardDigestRange(7, 1, 3);
 
@@ -67,13 +67,13 @@ class CollectionModelTest {
     }
 
     @Test
-    void aShortHistoryMatchesTheModel() throws IOException {
+    void shortRandomOperationSequenceMatchesReferenceModel() throws IOException {
         run(600);
     }
 
     @Test
     @Tag("ci")
-    void aLongHistoryMatchesTheModel() throws IOException {
+    void longRandomOperationSequenceMatchesReferenceModel() throws IOException {
         run(Integer.getInteger("synap.steps", 4_000));
     }
 

@@ -37,7 +37,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What collections promise beyond their content: their forms, their memory, and that large ones are handled in small steps. */
+/** Tests the encodings and memory use of collections, and the incremental processing of large collections. */
 class CollectionTest {
     private static final String KEY = "{k}";
 
@@ -97,7 +97,7 @@ class CollectionTest {
     }
 
     @Test
-    void aCollectionIsSmallWithinTheLimitsOfRedis() {
+    void compactEncodingIsUsedUpToRedisThresholds() {
         record Border(ValueType type, int items, IntFunction<Item> item, String small, String large) {}
         for (Border each : List.of(
                 new Border(ValueType.HASH, 512, i -> field(i, 0), "listpack", "hashtable"),
@@ -114,7 +114,7 @@ class CollectionTest {
     }
 
     @Test
-    void anOperationAdoptsStagedTreesOnlyIfItWouldBuildTheSame() {
+    void stagedTreesAreAdoptedOnlyIfReplayWouldBuildTheSameState() {
         record Case(IntFunction<Item> item, int count, boolean isAdopted) {}
         for (Case each : List.of(
                 new Case(i -> field(i, i == 7 ? store.now + 1 : 0), 5_000, true),
@@ -147,7 +147,7 @@ class CollectionTest {
     }
 
     @Test
-    void aSmallCollectionNeedsLittleMoreThanItsTexts() {
+    void compactEncodingAddsAtMostTwoBytesPerItem() {
         put(ValueType.HASH, "hash", 0, 10, i -> field(i, 0));
         put(ValueType.SET, "set", 8000, 8010, CollectionTest::member);
         put(ValueType.SORTED_SET, "sorted", 0, 10, CollectionTest::scored);
@@ -158,7 +158,7 @@ class CollectionTest {
     }
 
     @Test
-    void operationsOnStringsAreRejectedButSetReplacesACollection() {
+    void stringCommandsOnCollectionFailWithWrongTypeExceptSet() {
         put(ValueType.LIST, KEY, 0, 1000, CollectionTest::member);
         Bytes key = Bytes.utf8(KEY);
         Bytes one = Bytes.utf8("1");
@@ -195,7 +195,7 @@ class CollectionTest {
     }
 
     @Test
-    void aNewListIsReportedAsReady() {
+    void onlyListCreationNotifiesTheKeyReadyListener() {
         List<String> ready = new ArrayList<>();
         store.engine.onReady((index, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
 
@@ -207,7 +207,7 @@ class CollectionTest {
     }
 
     @Test
-    void expiredFieldsAreAbsentAtOnceAndRemovedInSteps() {
+    void expiredHashFieldsAreHiddenImmediatelyAndRemovedIncrementally() {
         long start = store.now;
         put(ValueType.HASH, KEY, 0, 1000, i -> field(i, start + (i < 250 ? 10 : 20)));
         long bytes = shard.usedBytes();
@@ -228,7 +228,7 @@ class CollectionTest {
     }
 
     @Test
-    void aScanReturnsWhatStaysWhileTheSetGrowsAndShrinks() {
+    void scanReturnsAllStableMembersWhileSetGrowsAndShrinks() {
         put(ValueType.SET, KEY, 0, 3000, CollectionTest::member);
         Set<Long> seen = new HashSet<>();
         long cursor = 0;
@@ -246,7 +246,7 @@ class CollectionTest {
     }
 
     @Test
-    void eachItemOfALargeCollectionIsInSomeSample() {
+    void changedItemOfLargeListAffectsExactlyOneDigestSample() {
         try (EngineFixture other = new EngineFixture()) {
             put(ValueType.LIST, KEY, 0, 2000, i -> member("x".repeat(400)));
             other.apply(operation(
@@ -304,7 +304,7 @@ class CollectionTest {
     }
 
     @Test
-    void theFewMembersThatATrimKeepsNeedNoMemoryOfTheOthers() {
+    void trimmingMostOfASortedSetFreesItsMemory() {
         fill(20_000);
 
         store.apply(operation(

@@ -25,12 +25,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Images while the shard changes in the most difficult ways. */
+/** Tests copy-on-write shard images (snapshots) under worst-case concurrent writes. */
 final class CopyOnWriteShardImageTest {
     private static final EngineOptions OPTIONS = new EngineOptions(3, LruLfuMode.NONE, 1 << 20);
 
     @Test
-    void flushWhileAnImageIsReadIsNoPartOfIt() throws IOException {
+    void flushDuringSnapshotDoesNotAffectTheSnapshot() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS);
                 EngineFixture copy = new EngineFixture(OPTIONS)) {
             Shard shard = filled(store);
@@ -52,7 +52,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void flushCopiesNothingForAnImageButLeavesItTheOldState() throws IOException {
+    void flushedDataIsRetainedUntilTheSnapshotCloses() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             long empty = shard.databases().slabBytes();
@@ -70,7 +70,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void anImageOfMoreThanItsLimitFailsWhenEverythingIsRemoved() {
+    void flushCancelsSnapshotThatWouldRetainMoreThanItsLimit() {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Shard shard = store.shardOf("{k}");
             long empty = shard.databases().slabBytes();
@@ -87,7 +87,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void severalImagesAreEachOfTheirOwnSequence() throws IOException {
+    void concurrentSnapshotsEachCaptureTheirOwnPointInTime() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS);
                 EngineFixture first = new EngineFixture(OPTIONS);
                 EngineFixture second = new EngineFixture(OPTIONS)) {
@@ -118,7 +118,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void anImageThatIsReadTooSlowlyFailsAndWritesContinue() throws IOException {
+    void slowSnapshotReaderOverrunsWithoutBlockingWrites() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Shard shard = store.shardOf("{k}");
             for (int i = 0; i < 3_000; i++) {
@@ -140,7 +140,7 @@ final class CopyOnWriteShardImageTest {
 
     /** The changes are spread over the shard, so every part of the index changes before it is read. */
     @Test
-    void anImageSavesOnlyWhatChanges() throws IOException {
+    void snapshotCopiesOnlyModifiedEntries() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 1));
                 EngineFixture copy = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
@@ -164,7 +164,7 @@ final class CopyOnWriteShardImageTest {
         }
     }
 
-    /** They stay in memory until they are read, in addition to the new values. */
+    /** Overwritten large values stay in memory next to their replacements until the image has read them. */
     @Test
     void replacedLargeValuesAreReadBeforeTheRestOfTheImage() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
@@ -180,7 +180,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void fewLargeValuesAreRetainedAtATime() throws IOException {
+    void eachSnapshotChunkHoldsOnlyAFewLargeValues() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             String large = "v".repeat(100_000);
@@ -203,7 +203,7 @@ final class CopyOnWriteShardImageTest {
 
     /** Saving a page of messages takes little memory, even if their payloads are large. */
     @Test
-    void anImageThatKeepsTooManyRemovedPayloadsFails() throws IOException {
+    void snapshotRetainingTooManyRemovedPayloadsOverruns() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Bytes queue = Bytes.utf8("{k}queue");
             Bytes payload = Bytes.utf8("v".repeat(20_000));
@@ -238,7 +238,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void theLimitOfSavedDataDependsOnTheShardsSize() {
+    void copyOnWriteLimitScalesWithShardSize() {
         assertThat(CopyOnWriteShardImage.savedBytesMax(64 << 20, 1 << 20)).isEqualTo(64 << 20);
         assertThat(CopyOnWriteShardImage.savedBytesMax(64 << 20, 1 << 30)).isEqualTo(512 << 20);
         assertThat(CopyOnWriteShardImage.savedBytesMax(64 << 20, 1L << 40)).isEqualTo(1 << 30);
@@ -251,7 +251,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void manySmallChangesTakeLittleUntilTheyAreRead() throws IOException {
+    void manySmallChangesStayWithinTheCopyOnWriteLimit() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 4 << 20));
                 EngineFixture copy = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
@@ -282,7 +282,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void aClosedImageLeavesNothingBehind() throws IOException {
+    void closingSnapshotFreesAllRetainedMemory() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             long empty = shard.databases().slabBytes();
@@ -324,7 +324,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void oneImageTooManyIsRefused() {
+    void openingMoreThanMaxConcurrentSnapshotsFails() {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             List<ShardImage> open = new ArrayList<>();
             for (int i = 0; i < HashTableSegment.MARKS; i++) {
@@ -337,7 +337,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void invalidItemsAreRefused() {
+    void restoreRejectsBadVersionTruncatedAndDuplicateItems() {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             KvOperation.Set set = new KvOperation.Set(

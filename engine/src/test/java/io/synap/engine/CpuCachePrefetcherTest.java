@@ -26,7 +26,7 @@ class CpuCachePrefetcherTest {
     private static final int KEYS = 20_000;
 
     @Test
-    void lookaheadChangesNothingAndKeepsNoLock() {
+    void prefetchLeavesStateUnchangedAndHoldsNoLock() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20))) {
             SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
             for (int i = 0; i < KEYS; i++) {
@@ -48,7 +48,7 @@ class CpuCachePrefetcherTest {
     }
 
     @Test
-    void aTakenLockIsNeitherWaitedForNorReleased() {
+    void prefetchNeitherWaitsForNorReleasesAHeldShardLock() {
         try (EngineFixture store = new EngineFixture()) {
             store.set("a", "1");
             Shard taken = store.shardOf("a");
@@ -61,9 +61,9 @@ class CpuCachePrefetcherTest {
         }
     }
 
-    /** A read of unmapped memory ends the JVM. */
+    /** Reading unmapped memory would crash the JVM. */
     @Test
-    void lookaheadSurvivesGrowthReuseAndUnmappingByAnotherThread() throws Exception {
+    void prefetchSurvivesConcurrentGrowthReuseAndUnmapping() throws Exception {
         try (EngineFixture store = new EngineFixture();
                 ExecutorService readers = Executors.newFixedThreadPool(2)) {
             SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
@@ -109,7 +109,7 @@ class CpuCachePrefetcherTest {
 
     /** A freed segment can contain anything, for example a client's value. */
     @Test
-    void lookaheadFollowsNoAddressOutsideThePool() {
+    void prefetchIgnoresPointersOutsideThePagePool() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
                 Arena arena = Arena.ofConfined()) {
             store.set("a", "1");

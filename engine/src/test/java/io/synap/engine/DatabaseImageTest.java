@@ -20,14 +20,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Images while keys and rooms change their names and databases. */
+/** Tests shard images that are read while keys and rooms are renamed or moved between databases. */
 final class DatabaseImageTest {
     private static final EngineOptions OPTIONS = new EngineOptions(3, LruLfuMode.NONE, 1 << 20);
 
     private final OperationWriter writer = new OperationWriter();
 
     @Test
-    void eachImageHasTheNamesAndDatabasesOfItsOwnTime() throws IOException {
+    void snapshotIsUnaffectedByLaterRenamesAndDatabaseSwaps() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             for (int database = 0; database < 3; database++) {
@@ -91,7 +91,7 @@ final class DatabaseImageTest {
         return writer.begin(OperationType.ROOM_MOVE, Bytes.utf8(to));
     }
 
-    /** With events that have no fields. */
+    /** Creates a room with the given number of events, which have no fields. */
     private void createRoom(Shard shard, int database, String room, int events) {
         writer.begin(OperationType.ROOM_APPEND, Bytes.utf8(room))
                 .putByte(1)

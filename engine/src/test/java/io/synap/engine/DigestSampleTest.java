@@ -15,17 +15,19 @@ import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Digests of samples: together they cover everything, and each covers a part. */
+/** Tests sampled shard digests: each round covers a subset of the data, and the rounds together cover all of it. */
 final class DigestSampleTest {
     private static final int ITEMS = 3_000;
     private static final int BITS = 3;
-    /** How often each part has its turn. */
+    /** The number of times each subset is sampled. */
     private static final int TURNS = 4;
 
     private static final int LARGE_BYTES = 100 << 16;
     private static final Bytes NAME = Bytes.utf8("name");
 
-    /** In how many rounds the digests of two shards differ, of which one has another value at one place. */
+    /**
+     * Builds two shards that differ in one item and returns the number of rounds in which their sampled digests differ.
+     */
     private static long differences(
             int items, int changed, Operation before, IntFunction<IntFunction<Operation>> write) {
         EngineOptions options = new EngineOptions(1, LruLfuMode.NONE, LARGE_BYTES);
@@ -57,13 +59,13 @@ final class DigestSampleTest {
     }
 
     @Test
-    void aKeyIsInOnePart() {
+    void changedKeyAffectsExactlyOneDigestRange() {
         assertThat(differences(ITEMS, 777, set("first", NAME), i -> letter -> set("key" + i, value(letter))))
                 .isEqualTo(TURNS);
     }
 
     @Test
-    void aPieceOfALargeValueHasItsTurn() {
+    void changedChunkOfLargeValueIsDetectedInExactlyOneRound() {
         byte[] large = new byte[LARGE_BYTES];
         assertThat(differences(1, 0, set("first", NAME), i -> letter -> {
                     large[LARGE_BYTES / 3] = (byte) letter;
@@ -73,7 +75,7 @@ final class DigestSampleTest {
     }
 
     @Test
-    void aMessageIsInOnePart() {
+    void changedQueueMessageAffectsExactlyOneDigestRange() {
         Operation create = new QueueOperation.Configure(NAME, QueueOperation.Mode.EITHER, Map.of());
         assertThat(differences(
                         ITEMS,
@@ -87,7 +89,7 @@ final class DigestSampleTest {
     }
 
     @Test
-    void anEventIsInOnePart() {
+    void changedStreamEventAffectsExactlyOneDigestRange() {
         assertThat(differences(
                         ITEMS,
                         777,

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a shard remembers of sessions, and when it forgets it. */
+/** Tests how a shard caches and evicts the results of idempotent requests. */
 final class IdempotencySessionTest {
     private static final IdempotencySessionId ALICE = new IdempotencySessionId(1, 2);
     private static final IdempotencySessionId BOB = new IdempotencySessionId(1, 3);
@@ -76,14 +76,14 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void aNumberThatWasUsedForAnotherOperationIsRefused() {
+    void sequenceNumberReusedForAnotherOperationIsRejected() {
         isDone(apply(ALICE, 1, increment(5)), 5, 1);
         isRefused(apply(ALICE, 1, set("x", true)), ErrorCode.INVALID_ARGUMENT);
         isRepeated(apply(ALICE, 1, increment(5)), 5, 1);
     }
 
     @Test
-    void aRepeatIsAnsweredAsBeforeAndNotExecuted() {
+    void retryReturnsCachedResultWithoutExecutingAgain() {
         isDone(apply(ALICE, 1, increment(5)), 5, 1);
         isDone(apply(ALICE, 2, increment(5)), 10, 2);
         isRepeated(apply(ALICE, 1, increment(5)), 5, 1);
@@ -98,7 +98,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void partsOfARequestAreDistinguished() {
+    void partsOfARequestAreDeduplicatedSeparately() {
         for (int part = 0; part < 3; part++) {
             isDone(store.apply(shard, in(ALICE, 7, 7, part, increment(1))), part + 1, part + 1);
         }
@@ -123,7 +123,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void anOldValueIsRememberedUnlessItIsLarge() {
+    void retriedSetReturnsCachedOldValueUnlessTooLarge() {
         store.set("k", "old");
         isDone(apply(ALICE, 1, set("new", true)), 0, 2);
         assertThat(store.reported).isEqualTo("old");
@@ -145,7 +145,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void theSumOfADecimalIsRemembered() {
+    void retriedIncrementFloatReturnsCachedSum() {
         Operation add = new KvOperation.IncrementFloat(Bytes.utf8("k"), Bytes.utf8("1.5"));
         apply(ALICE, 1, add);
         assertThat(store.reported).isEqualTo("1.5");
@@ -156,7 +156,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void answeredRequestsAreForgottenAndTheirNumbersRefused() {
+    void acknowledgedResultsAreEvictedAndTheirSequenceNumbersRejected() {
         for (int number = 1; number <= 10; number++) {
             store.apply(shard, in(ALICE, number, 1, 0, increment(1)));
         }
@@ -169,7 +169,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void numbersBelowTheWindowAreRefused() {
+    void sequenceNumbersBelowTheWindowAreRejected() {
         apply(ALICE, 1, increment(1));
         apply(ALICE, 2, increment(1));
         apply(ALICE, IdempotencyLimits.WINDOW + 1L, increment(1));
@@ -181,7 +181,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void aSessionThatDoesNothingIsForgotten() {
+    void idleSessionExpires() {
         apply(ALICE, 1, increment(1));
         store.now += IdempotencyLimits.IDLE_MILLIS - 1;
         apply(BOB, 1, increment(1));
@@ -265,7 +265,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void theResultsForManyMessagesAreRemembered() {
+    void retriedBatchPublishAndAckReturnCachedPerMessageResults() {
         store.apply(shard, new QueueOperation.Configure(Bytes.utf8("k"), QueueOperation.Mode.CREATE, Map.of()));
         Items published = items(in(ALICE, 1, 1, 0, publish(5_000)));
         assertThat(published.numbers()).hasSize(5_000);
@@ -285,7 +285,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void theIdsOfEventsAreRemembered() {
+    void retriedAppendReturnsTheOriginalEventIds() {
         List<StreamOperation.NewEvent> events = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             events.add(new StreamOperation.NewEvent(

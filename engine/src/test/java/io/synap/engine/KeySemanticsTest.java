@@ -37,7 +37,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void setThenGet() {
+    void getReturnsLastSetValueAndSetIncrementsVersion() {
         assertThat(store.get("k")).isNull();
         assertThat(store.set("k", "v").applied()).isTrue();
         assertThat(store.outcome.version()).isEqualTo(1);
@@ -49,7 +49,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void conditionsOfSet() {
+    void setHonorsIfAbsentAndIfPresent() {
         assertThat(store.set("k", "1", NONE, IF_PRESENT, false).applied()).isFalse();
         assertThat(store.set("k", "1", NONE, IF_ABSENT, false).applied()).isTrue();
         assertThat(store.set("k", "2", NONE, IF_ABSENT, true).applied()).isFalse();
@@ -61,7 +61,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void compareAndSetByVersion() {
+    void conditionalSetAndDeleteRequireMatchingVersion() {
         Condition absent = new Condition.IfVersion(0);
         assertThat(store.set("k", "1", NONE, absent, false).applied()).isTrue();
         assertThat(store.set("k", "2", NONE, absent, false).rejection()).isEqualTo(ErrorCode.VERSION_MISMATCH);
@@ -78,7 +78,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void anOperationWithoutEffectUsesNoSequence() {
+    void noOpDoesNotAdvanceShardSequenceOrTime() {
         Shard shard = store.shardOf("k");
         store.set("k", "v");
         store.now += 1_000;
@@ -107,7 +107,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void timeNeverGoesBack() {
+    void expiredKeyStaysExpiredWhenClockMovesBackwards() {
         store.setExpiring("k", "v", 100);
         store.now += 200;
         Shard shard = store.shardOf("k");
@@ -117,7 +117,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void setRemovesTheDeadlineUnlessItIsKept() {
+    void plainSetClearsTtlButKeepTtlAppendAndSetRangePreserveIt() {
         store.setExpiring("k", "v", 100);
         long deadline = store.now + 100;
         store.set("k", "w", KEEP, EngineFixture.ALWAYS, false);
@@ -145,7 +145,7 @@ final class KeySemanticsTest {
         "IF_EARLIER, 50, 50, false",
         "IF_EARLIER, 60, 50, true",
     })
-    void rulesOfExpire(ExpireRule rule, long before, long after, boolean taken) {
+    void expireAppliesOnlyWhenItsConditionHolds(ExpireRule rule, long before, long after, boolean taken) {
         if (before == 0) {
             store.set("k", "v");
         } else {
@@ -171,7 +171,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void persistRemovesTheDeadline() {
+    void persistRemovesTheTtl() {
         store.setExpiring("k", "v", 100);
         assertThat(store.apply(new Persist(key())).number()).isEqualTo(1);
         assertThat(store.apply(new Persist(key())).number()).isZero();
@@ -180,7 +180,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void advanceRemovesTheEarliestFirst() {
+    void activeExpiryRemovesEarliestExpiredKeysFirst() {
         for (int i = 0; i < 10; i++) {
             store.setExpiring("{k}" + i, "v", 100 - i);
         }
@@ -211,14 +211,14 @@ final class KeySemanticsTest {
                 "99999999999999999999",
                 "1e3"
             })
-    void whatIsNoInteger(String text) {
+    void incrementRejectsNonIntegerValue(String text) {
         store.set("k", text);
         assertThat(store.apply(new Increment(key(), 1)).rejection()).isEqualTo(ErrorCode.NOT_INTEGER);
         assertThat(store.get("k")).isEqualTo(text);
     }
 
     @Test
-    void integersUpToTheirLimits() {
+    void incrementCoversFullLongRangeAndRejectsOverflow() {
         assertThat(store.apply(new Increment(key(), -5)).number()).isEqualTo(-5);
         assertThat(store.get("k")).isEqualTo("-5");
         store.set("k", "9223372036854775806");
@@ -242,7 +242,7 @@ final class KeySemanticsTest {
         "1e20,   1,      100000000000000000001",
         "+1,     -0.25,  0.75",
     })
-    void incrementFloat(String before, String delta, String after) {
+    void incrementFloatStoresSumAsPlainDecimal(String before, String delta, String after) {
         store.set("k", before);
         assertThat(store.apply(new IncrementFloat(key(), Bytes.utf8(delta))).applied())
                 .isTrue();
@@ -262,7 +262,7 @@ final class KeySemanticsTest {
         "-inf,    1,       NAN_OR_INFINITY",
         "9.9e4932, 9.9e4932, NAN_OR_INFINITY",
     })
-    void whatIsNoFloat(String before, String delta, ErrorCode error) {
+    void incrementFloatRejectsInvalidAndNonFiniteNumbers(String before, String delta, ErrorCode error) {
         store.set("k", before);
         assertThat(store.apply(new IncrementFloat(key(), Bytes.utf8(delta))).rejection())
                 .isEqualTo(error);
@@ -270,7 +270,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void appendAndSetRange() {
+    void appendAndSetRangeReturnLengthAndZeroPadGaps() {
         assertThat(store.apply(new Append(key(), Bytes.utf8("ab"))).number()).isEqualTo(2);
         assertThat(store.apply(new Append(key(), Bytes.utf8("cd"))).number()).isEqualTo(4);
         assertThat(store.apply(new SetRange(key(), 6, Bytes.utf8("x"))).number())
@@ -309,7 +309,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void theLongestKeyWithTheLongestInlineValue() {
+    void maxLengthKeyWithMaxInlineValueIsStoredAndFreed() {
         String key = "k".repeat(65_535);
         String value = "v".repeat(16 << 10);
         store.set(key, value);
@@ -321,7 +321,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void flushRemovesAllOfAShard() {
+    void flushRemovesAllKeysAndTtlsOfTheShard() {
         Shard shard = store.shardOf("{k}");
         for (int i = 0; i < 5_000; i++) {
             store.setExpiring("{k}" + i, "v".repeat(i * 7), 1_000);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Large values that grow and are removed: time and memory do not depend on their size. */
+/** Tests that growing and removing a large value has no time or memory overhead that depends on its size. */
 final class LargeValuesTest {
     private static final int MEBIBYTE = 1 << 20;
     private static final Bytes KEY = Bytes.utf8("k");
@@ -30,7 +30,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void growingDoesNotMoveCompletePieces() {
+    void appendDoesNotRelocateFullChunks() {
         store.set("k", "0123456789abcdef".repeat(5_000));
         Long first = store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.pieces(entry), 0));
         StringBuilder expected = new StringBuilder("0123456789abcdef".repeat(5_000));
@@ -48,7 +48,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void growingPastTheSizeWhereTheTableGetsAPageOfItsOwn() {
+    void valueStaysIntactWhenItsChunkTableGrowsToADedicatedPage() {
         long empty = shard.databases().slabBytes();
         int length = 0;
         for (int mebibytes : new int[] {1, 127, 129, 200}) {
@@ -67,7 +67,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void overwritingTakesNoMoreMemoryEachTime() {
+    void repeatedOverwritesDoNotLeakMemory() {
         Bytes value = Bytes.of(new byte[12 * MEBIBYTE]);
         for (int i = 0; i < 20; i++) {
             store.apply(new KvOperation.Set(KEY, value, EngineFixture.NO_EXPIRY, EngineFixture.ALWAYS, false));
@@ -76,7 +76,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void valuesKeptOnlyByReadersAreCounted() {
+    void deletedValueIsAccountedUntilItsReaderReleasesIt() {
         try (PagePool pool = new PagePool()) {
             LargeValueAllocator values = new LargeValueAllocator(pool);
             long read = values.create(100_000);
@@ -92,7 +92,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void aReaderKeepsTheOldValueWhileItGrows() {
+    void retainedHandleSeesOldValueAfterAppend() {
         String before = "old!".repeat(50_000);
         store.set("k", before);
         LargeValueHandle held = store.withEntry("k", shard::retainLarge);

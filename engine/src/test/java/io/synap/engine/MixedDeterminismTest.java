@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** All families together with several open images: execution, replay and images give the same state. */
+/**
+ * Mixes operations on all data types with several open shard images. Execution, log replay and image restore must give
+ * the same state.
+ */
 final class MixedDeterminismTest {
     private static final int ROUNDS = 4;
     private static final int OPERATIONS = 3_000;

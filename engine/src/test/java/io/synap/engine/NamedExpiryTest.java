@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Expired keys are listed in the log, and listing them does not change the result. */
 final class NamedExpiryTest {
-    /** Accepts names up to a limit, like the server for its log. */
+    /** Collects expired key names up to a limit, as the server does for its write-ahead log. */
     private static final class Names implements OperationResultSink {
         private final int namesMax;
         private final List<Bytes> taken = new ArrayList<>();
@@ -40,7 +40,7 @@ final class NamedExpiryTest {
     }
 
     @Test
-    void eachKeyIsReportedBeforeItsRemovalAndAFullSinkEndsTheStep() {
+    void expiryReportsEachRemovedKeyAndStopsWhenSinkIsFull() {
         try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{t}");
             for (int i = 0; i < 10; i++) {

@@ -71,7 +71,7 @@ final class RecordSpaceTest {
     }
 
     @Test
-    void flushAndExpiryLeaveRecords() {
+    void systemRecordsSurviveFlushAndExpiry() {
         try (store) {
             Bytes name = Bytes.utf8(RandomKeyOperations.shardKey());
             store.apply(shard, new SystemRecordOperation.Put(name, Bytes.utf8("secret"), 0));

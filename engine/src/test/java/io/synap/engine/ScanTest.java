@@ -48,7 +48,7 @@ final class ScanTest {
     }
 
     @Test
-    void oneCallDoesBoundedWorkEvenWhenNothingIsLeft() {
+    void scanCallDoesBoundedWorkWhenAllKeysAreExpired() {
         try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{k}");
             for (int i = 0; i < 50_000; i++) {
@@ -66,7 +66,7 @@ final class ScanTest {
     }
 
     @Test
-    void aScanOfAShardAtRestVisitsEachOnce() {
+    void scanOfUnchangedShardVisitsEachKeyExactlyOnce() {
         try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{k}");
             for (int i = 0; i < 10_000; i++) {

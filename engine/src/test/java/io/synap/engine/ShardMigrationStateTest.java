@@ -33,7 +33,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** A shard with a random history moves back and forth between two groups, while it changes. */
+/** Migrates a shard back and forth between two shard groups while random operations modify it. */
 final class ShardMigrationStateTest {
 
     private static final int MOVES = 6;
@@ -44,7 +44,9 @@ final class ShardMigrationStateTest {
     /** The frames that the other group does not have yet. */
     private final ByteArrayOutputStream frames = new ByteArrayOutputStream();
 
-    /** A leader, and a member that replays its log, and is restored from an image now and then. */
+    /**
+     * A leader and a follower. The follower replays the leader's log and is occasionally restored from a shard image.
+     */
     private final class Members implements AutoCloseable {
         final EngineFixture leader = store();
         final Shard shard = leader.shardOf(RandomKeyOperations.shardKey());
@@ -99,7 +101,7 @@ final class ShardMigrationStateTest {
     }
 
     @Test
-    void otherGroupGetsTheSameDataAndBothKeepTheirRecords() throws IOException {
+    void migrationCopiesAllDataAndEachGroupKeepsItsSystemRecords() throws IOException {
         try (Members first = new Members();
                 Members second = new Members()) {
             second.place(State.AWAY, 1, 0);

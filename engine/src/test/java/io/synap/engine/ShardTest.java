@@ -98,7 +98,7 @@ final class ShardTest {
     }
 
     @Test
-    void flushReturnsEveryByte() {
+    void flushFreesAllMemoryOnceReadersReleaseTheirValues() {
         Shard shard = store.shardOf("{k}");
         long empty = shard.databases().slabBytes();
         for (int i = 0; i < 2_000; i++) {
@@ -115,7 +115,7 @@ final class ShardTest {
     }
 
     @Test
-    void flushSetsAsideAndMemoryIsFreedInSlices() {
+    void flushReclaimsMemoryIncrementally() {
         Shard shard = store.shardOf("{k}");
         long empty = shard.databases().slabBytes();
         for (int i = 0; i < 20_000; i++) {
@@ -134,7 +134,7 @@ final class ShardTest {
     }
 
     @Test
-    void fillingAndFlushingAgainAndAgainTakesNoMoreMemory() {
+    void repeatedFillAndFlushDoesNotLeakMemory() {
         Shard shard = store.shardOf("{k}");
         long first = 0;
         for (int round = 0; round < 10; round++) {
@@ -148,7 +148,7 @@ final class ShardTest {
     }
 
     @Test
-    void aReaderKeepsALargeValueAsItWas() {
+    void retainedLargeValueIsUnaffectedByWritesAndDelete() {
         String value = "0123456789".repeat(20_000);
         store.set("k", value);
         try (LargeValueHandle held = retained("k")) {
@@ -203,7 +203,7 @@ final class ShardTest {
     }
 
     @Test
-    void usesCountFromWhenTheyAreTracked() {
+    void readsResetIdleTimeOnlyAfterLruTrackingIsEnabled() {
         try (EngineFixture tracked = new EngineFixture(new EngineOptions(7, LruLfuMode.NONE, 1000))) {
             tracked.set("k", "v");
             tracked.now += 60_000;
@@ -233,7 +233,7 @@ final class ShardTest {
     }
 
     @Test
-    void theEarliestDeadlineIsEvicted() {
+    void volatileTtlEvictsTheKeyThatExpiresFirst() {
         Shard shard = store.shardOf("{k}");
         store.set("{k}stays", "v");
         assertThat(shard.evictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now))
@@ -247,7 +247,7 @@ final class ShardTest {
     }
 
     @Test
-    void volatilePoliciesFindTheFewKeysWithADeadlineAndSpareOne() {
+    void volatileEvictionFindsRareTtlKeysAndSkipsTheExcludedKey() {
         Shard shard = store.shardOf("{k}");
         for (int i = 0; i < 5000; i++) {
             store.set("{k}" + i, "v");
@@ -268,7 +268,7 @@ final class ShardTest {
     }
 
     @Test
-    void volatileLruPrefersIdleKeysWhateverTheirDeadlines() {
+    void volatileLruPrefersIdleKeysRegardlessOfTtl() {
         try (EngineFixture lru = new EngineFixture(new EngineOptions(7, LruLfuMode.LRU, 1000))) {
             for (int i = 0; i < 1000; i++) {
                 lru.setExpiring("{k}idle" + i, "v", 2_000_000);
@@ -289,7 +289,7 @@ final class ShardTest {
     }
 
     @Test
-    void everyEntryIsSampledEventually() {
+    void randomKeySamplingReachesEveryUnexpiredKey() {
         Shard shard = store.shardOf("{k}");
         assertThat(shard.scanner().random(1, store.now)).isZero();
         store.setExpiring("{k}expired", "v", 1);
@@ -307,7 +307,7 @@ final class ShardTest {
     }
 
     @Test
-    void replayTakesOnlyTheNextSequenceAndOnlyWhatChangesSomething() {
+    void replayRejectsSequenceGapsAndNoOpOperations() {
         Shard shard = store.shardOf("k");
         Operation delete = new KvOperation.Delete(Bytes.utf8("k"), EngineFixture.ALWAYS, false, false);
         assertThatThrownBy(() -> replay(shard, 2, delete))
@@ -320,7 +320,7 @@ final class ShardTest {
     }
 
     @Test
-    void manyThreadsTakeTurns() throws InterruptedException {
+    void shardLockSerializesConcurrentIncrements() throws InterruptedException {
         Shard shard = store.shardOf("k");
         Operation increment = new KvOperation.Increment(Bytes.utf8("k"), 1);
         Thread[] threads = new Thread[6];

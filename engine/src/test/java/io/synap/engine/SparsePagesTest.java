@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Memory after random keys were deleted, which leaves a few entries in almost every page. */
+/** Tests defragmentation after random deletes, which leave a few entries in almost every page. */
 final class SparsePagesTest {
     private static final int KEYS = 60_000;
     private static final EngineOptions OPTIONS = new EngineOptions(11, LruLfuMode.NONE, 1 << 20);

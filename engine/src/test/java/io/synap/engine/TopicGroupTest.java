@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Topics, and groups from the first member to the last. */
+/** Tests topics and consumer groups: membership, rebalancing, offset commits and session timeouts. */
 final class TopicGroupTest {
     private final EngineFixture store = new EngineFixture();
     private final ExclusiveGroupFixture group = ExclusiveGroupFixture.create(store, "billing", 4, Strategy.RANGE);
@@ -30,7 +30,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void everyChangeOfMembersMakesAGenerationWithItsAssignment() {
+    void joinAndLeaveIncrementGenerationAndRebalance() {
         assertThat(group.state().generation()).isZero();
         assertThat(group.join("a")).isEqualTo(1);
         assertThat(group.owned("a")).containsExactly(0, 1, 2, 3);
@@ -46,14 +46,14 @@ final class TopicGroupTest {
     }
 
     @Test
-    void joiningTwiceIsOneMember() {
+    void repeatedJoinIsIdempotent() {
         assertThat(group.join("a")).isEqualTo(1);
         assertThat(group.join("a")).isEqualTo(1);
         assertThat(group.state().members()).hasSize(1);
     }
 
     @Test
-    void membersBeyondThePartitionsWaitWithNone() {
+    void surplusMemberGetsNoPartitionUntilAnotherLeaves() {
         for (String member : List.of("a", "b", "c", "d", "e")) {
             group.join(member);
         }
@@ -100,7 +100,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aMemberThatStopsReleasingHoldsNoPartition() {
+    void rejoinWithoutCooperativeRebalancingReleasesRevokedPartitions() {
         group.join("a", 0);
         assertThat(group.join("b", 0)).isEqualTo(2);
         assertThat(group.join("a", Join.UNSPECIFIED))
@@ -114,7 +114,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aPartitionIsReleasedWithItsLastOwnersSession() {
+    void partitionIsReassignedWhenPreviousOwnersSessionExpires() {
         group.join("a", 0);
         group.advance(1);
         group.join("b", 0);
@@ -123,7 +123,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aRestartedMemberReplacesTheOldOneOfItsName() {
+    void restartedMemberFencesItsPreviousInstance() {
         group.join("a", 0);
         long epoch = group.state().members().getFirst().epoch();
         assertThat(group.join("a", 0)).isEqualTo(2);
@@ -136,7 +136,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aCommitOfSeveralIsAllOrNothing() {
+    void multiPartitionOffsetCommitIsAtomic() {
         group.join("a");
         group.join("b");
         Commit both = new Commit(
@@ -148,7 +148,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aGroupWithoutMembersAcceptsAllCommits() {
+    void anonymousCommitIsAcceptedOnlyWhileGroupIsEmpty() {
         assertThat(group.commit("", 0, 3, 11)).isNull();
         assertThat(group.committed(3)).isEqualTo(11);
         group.join("a");
@@ -156,7 +156,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aResetRefusesCommitsOfEventsInProgress() {
+    void offsetResetFencesCommitsOfThePreviousGeneration() {
         group.join("a");
         assertThat(group.commit("a", 1, 0, 100)).isNull();
         assertThat(group.reset(0, 20)).isNull();
@@ -203,7 +203,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void membersWhoseSessionsEndTogetherMakeOneGeneration() {
+    void simultaneousSessionTimeoutsCauseOneRebalance() {
         group.join("a");
         group.join("b");
         group.join("c");
@@ -213,7 +213,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void anAdvanceEndsNoMoreSessionsThanItMay() {
+    void expiryStepRespectsItsSessionLimit() {
         group.join("a");
         store.now++;
         group.join("b");
@@ -223,7 +223,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void sessionsGetAGraceWhenTheNodeServesAgain() {
+    void sessionTimeoutsRestartAfterNodeDowntime() {
         group.join("a");
         // The node was stopped for a day, so it received no heartbeats.
         store.now += 86_400_000;
@@ -236,7 +236,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void topicsAndGroupsAreMadeOnce() {
+    void duplicateCreateOrDeleteOfTopicOrGroupIsRejected() {
         CreateTopic create = new CreateTopic(Bytes.utf8("orders"), 4);
         assertThat(group.apply(create)).isNull();
         assertThat(group.apply(create)).isEqualTo(ErrorCode.TOPIC_EXISTS);

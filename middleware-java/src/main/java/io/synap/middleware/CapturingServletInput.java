@@ -4,18 +4,21 @@ import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletInputStream;
 import java.io.IOException;
 
-/** The body of a servlet's request. It reads only what the application reads. Used by one thread at a time. */
+/**
+ * Wraps a servlet's request body and captures the bytes that the application reads. It never reads ahead. Used by one
+ * thread at a time.
+ */
 final class CapturingServletInput extends ServletInputStream {
-    private final ServletInputStream real;
+    private final ServletInputStream delegate;
     private final HttpBodyCapture body;
-    private final Runnable clientLeft;
-    private final byte[] one = new byte[1];
+    private final Runnable onClientDisconnect;
+    private final byte[] singleByte = new byte[1];
     private volatile boolean ended;
 
-    CapturingServletInput(ServletInputStream real, HttpBodyCapture body, Runnable clientLeft) {
-        this.real = real;
+    CapturingServletInput(ServletInputStream delegate, HttpBodyCapture body, Runnable onClientDisconnect) {
+        this.delegate = delegate;
         this.body = body;
-        this.clientLeft = clientLeft;
+        this.onClientDisconnect = onClientDisconnect;
     }
 
     boolean hasEnded() {
@@ -24,44 +27,44 @@ final class CapturingServletInput extends ServletInputStream {
 
     @Override
     public int read() throws IOException {
-        return read(one, 0, 1) < 1 ? -1 : one[0] & 0xff;
+        return read(singleByte, 0, 1) < 1 ? -1 : singleByte[0] & 0xff;
     }
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
         try {
-            int count = real.read(bytes, offset, length);
+            int count = delegate.read(bytes, offset, length);
             body.add(bytes, offset, Math.max(0, count));
-            ended = count < 0 || real.isFinished();
+            ended = count < 0 || delegate.isFinished();
             return count;
         } catch (IOException e) {
-            clientLeft.run();
+            onClientDisconnect.run();
             throw e;
         }
     }
 
     @Override
     public int available() throws IOException {
-        return real.available();
+        return delegate.available();
     }
 
     @Override
     public boolean isFinished() {
-        return real.isFinished();
+        return delegate.isFinished();
     }
 
     @Override
     public boolean isReady() {
-        return real.isReady();
+        return delegate.isReady();
     }
 
     @Override
     public void setReadListener(ReadListener listener) {
-        real.setReadListener(listener);
+        delegate.setReadListener(listener);
     }
 
     @Override
     public void close() throws IOException {
-        real.close();
+        delegate.close();
     }
 }

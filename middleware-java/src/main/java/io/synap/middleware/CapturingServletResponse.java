@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The response of a servlet. It forwards every byte at once. Used by one thread at a time. */
+/**
+ * Wraps a servlet response and captures its body. Writes are forwarded without buffering. Used by one thread at a time.
+ */
 final class CapturingServletResponse extends HttpServletResponseWrapper {
     private interface Step {
         void run() throws IOException;
@@ -25,8 +27,8 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
     /** The status that the client has received; 0 before that. */
     private volatile int sentStatus;
 
-    private volatile boolean left;
-    /** Whether the container writes the body, which does not pass this object. */
+    private volatile boolean clientDisconnected;
+    /** Whether the container writes an error page, which bypasses this wrapper. */
     private volatile boolean isErrorPage;
 
     CapturingServletResponse(HttpServletResponse response, HttpBodyCapture body) {
@@ -34,16 +36,16 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
         this.body = body;
     }
 
-    void clientLeft() {
-        left = true;
+    void onClientDisconnect() {
+        clientDisconnected = true;
     }
 
     /** Ends the body, and returns the status for the record. */
     int end(boolean failed, boolean isHead) {
         boolean hasBody = !isHead && getStatus() != SC_NO_CONTENT && getStatus() != SC_NOT_MODIFIED;
-        body.end(hasBody ? body.bytes() : 0, !failed && !left && !isErrorPage);
-        if (left) {
-            return sentStatus == 0 ? MonitoredRequest.CLIENT_LEFT : sentStatus;
+        body.end(hasBody ? body.bytes() : 0, !failed && !clientDisconnected && !isErrorPage);
+        if (clientDisconnected) {
+            return sentStatus == 0 ? MonitoredRequest.CLIENT_CLOSED_REQUEST : sentStatus;
         }
         return failed && getStatus() < SC_BAD_REQUEST ? SC_INTERNAL_SERVER_ERROR : getStatus();
     }
@@ -53,7 +55,7 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
         for (String name : new LinkedHashSet<>(getHeaderNames())) {
             getHeaders(name).forEach(value -> all.add(Map.entry(name, value)));
         }
-        // Tomcat lists it only after it has sent the headers.
+        // Tomcat lists Content-Type only after it has sent the headers.
         if (getContentType() != null && getHeader("content-type") == null) {
             all.add(Map.entry("content-type", getContentType()));
         }
@@ -65,25 +67,25 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
             step.run();
             sentStatus = isCommitted() ? getStatus() : 0;
         } catch (IOException e) {
-            clientLeft();
+            onClientDisconnect();
             throw e;
         }
     }
 
     @Override
     public ServletOutputStream getOutputStream() throws IOException {
-        ServletOutputStream real = super.getOutputStream();
+        ServletOutputStream delegate = super.getOutputStream();
         if (output == null) {
-            output = new Output(real);
+            output = new Output(delegate);
         }
         return output;
     }
 
     @Override
     public PrintWriter getWriter() throws IOException {
-        PrintWriter real = super.getWriter();
+        PrintWriter delegate = super.getWriter();
         if (text == null) {
-            text = new Text(real, Charset.forName(getCharacterEncoding()));
+            text = new Text(delegate, Charset.forName(getCharacterEncoding()));
         }
         return text;
     }
@@ -120,10 +122,10 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
     }
 
     private final class Output extends ServletOutputStream {
-        private final ServletOutputStream real;
+        private final ServletOutputStream delegate;
 
-        Output(ServletOutputStream real) {
-            this.real = real;
+        Output(ServletOutputStream delegate) {
+            this.delegate = delegate;
         }
 
         @Override
@@ -133,45 +135,45 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            send(() -> real.write(bytes, offset, length));
+            send(() -> delegate.write(bytes, offset, length));
             body.add(bytes, offset, length);
         }
 
-        /** Containers differ in how they encode it. */
+        /** Delegates the call, because containers differ in how they encode the string. */
         @Override
         public void print(String value) throws IOException {
-            send(() -> real.print(value));
+            send(() -> delegate.print(value));
             byte[] bytes = String.valueOf(value).getBytes(Charset.forName(getCharacterEncoding()));
             body.add(bytes, 0, bytes.length);
         }
 
         @Override
         public void flush() throws IOException {
-            send(real::flush);
+            send(delegate::flush);
         }
 
         @Override
         public void close() throws IOException {
-            send(real::close);
+            send(delegate::close);
         }
 
         @Override
         public boolean isReady() {
-            return real.isReady();
+            return delegate.isReady();
         }
 
         @Override
         public void setWriteListener(WriteListener listener) {
-            real.setWriteListener(listener);
+            delegate.setWriteListener(listener);
         }
     }
 
-    /** It has no buffer, and {@code checkError} asks the container's writer. */
+    /** An unbuffered capturing writer. {@code checkError} delegates to the container's writer. */
     private final class Text extends PrintWriter {
         private final Charset charset;
 
-        Text(PrintWriter real, Charset charset) {
-            super(real);
+        Text(PrintWriter delegate, Charset charset) {
+            super(delegate);
             this.charset = charset;
         }
 

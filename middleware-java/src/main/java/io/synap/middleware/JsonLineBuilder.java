@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class JsonLineBuilder {
     private final StringBuilder out = new StringBuilder(512).append('{');
 
-    /** Leaves out a value that is null. */
+    /** Adds a string member, unless the value is null. */
     JsonLineBuilder text(String name, @Nullable String value) {
         if (value != null) {
             name(name);
@@ -19,8 +19,8 @@ final class JsonLineBuilder {
         return this;
     }
 
-    /** A number or a boolean. */
-    JsonLineBuilder plain(String name, Object value) {
+    /** Adds an unquoted value, such as a number or a boolean. */
+    JsonLineBuilder literal(String name, Object value) {
         name(name);
         out.append(value);
         return this;
@@ -33,7 +33,7 @@ final class JsonLineBuilder {
     }
 
     JsonLineBuilder open(String name) {
-        return plain(name, '{');
+        return literal(name, '{');
     }
 
     JsonLineBuilder close() {

@@ -40,9 +40,9 @@ public final class MonitorFilter implements Filter {
         this.monitor = monitor;
     }
 
-    /** Empty for a request that is not recorded. */
+    /** Returns the monitoring state of a request; empty if the request is not recorded. */
     public static Optional<MonitoredRequest> of(ServletRequest request) {
-        return request.getAttribute(ATTRIBUTE) instanceof MonitoredRequest own ? Optional.of(own) : Optional.empty();
+        return request.getAttribute(ATTRIBUTE) instanceof MonitoredRequest monitored ? Optional.of(monitored) : Optional.empty();
     }
 
     @Override
@@ -64,15 +64,15 @@ public final class MonitorFilter implements Filter {
 
     private @Nullable Watched watch(ServletRequest request, ServletResponse response) {
         if (request.getDispatcherType() != DispatcherType.REQUEST
-                || !(request instanceof HttpServletRequest http && response instanceof HttpServletResponse answer)) {
+                || !(request instanceof HttpServletRequest http && response instanceof HttpServletResponse servletResponse)) {
             return null;
         }
-        MonitoredRequest own = monitor.begin(http.getMethod(), http.getRequestURI(), () -> head(http));
-        if (own == null) {
+        MonitoredRequest monitored = monitor.begin(http.getMethod(), http.getRequestURI(), () -> head(http));
+        if (monitored == null) {
             return null;
         }
-        request.setAttribute(ATTRIBUTE, own);
-        return new Watched(http, new CapturingServletResponse(answer, own.responseBody), own);
+        request.setAttribute(ATTRIBUTE, monitored);
+        return new Watched(http, new CapturingServletResponse(servletResponse, monitored.responseBody), monitored);
     }
 
     private static MonitoredRequest.Head head(HttpServletRequest request) {
@@ -85,25 +85,25 @@ public final class MonitorFilter implements Filter {
 
     private static final class Watched extends HttpServletRequestWrapper implements AsyncListener {
         private final CapturingServletResponse response;
-        private final MonitoredRequest own;
-        // A dispatch changes what the request says about these.
+        private final MonitoredRequest monitored;
+        // The path mapping is saved up front, because a dispatch changes the request's values.
         private final String context;
-        private final String mapped;
+        private final String mappedEndpoint;
         private final String servletPath;
         private @Nullable CapturingServletInput input;
         private @Nullable BufferedReader reader;
         private volatile boolean isAsync;
         private volatile boolean failed;
 
-        Watched(HttpServletRequest request, CapturingServletResponse response, MonitoredRequest own) {
+        Watched(HttpServletRequest request, CapturingServletResponse response, MonitoredRequest monitored) {
             super(request);
             this.response = response;
-            this.own = own;
+            this.monitored = monitored;
             HttpServletMapping mapping = request.getHttpServletMapping();
             MappingMatch match = mapping.getMappingMatch();
             context = request.getContextPath();
             servletPath = match == MappingMatch.PATH ? request.getServletPath() : "";
-            mapped = match == null || match == MappingMatch.DEFAULT
+            mappedEndpoint = match == null || match == MappingMatch.DEFAULT
                     ? MonitoredRequest.UNMATCHED
                     : context + (mapping.getPattern().startsWith("/") ? "" : "/") + mapping.getPattern();
         }
@@ -111,13 +111,13 @@ public final class MonitorFilter implements Filter {
         @Override
         public synchronized ServletInputStream getInputStream() throws IOException {
             if (input == null) {
-                input = new CapturingServletInput(super.getInputStream(), own.requestBody, response::clientLeft);
+                input = new CapturingServletInput(super.getInputStream(), monitored.requestBody, response::onClientDisconnect);
             }
             return input;
         }
 
         @Override
-        @SuppressWarnings("JdkObsolete") // With a name, an unknown encoding gives the exception that servlets expect.
+        @SuppressWarnings("JdkObsolete") // Passing the charset by name throws the UnsupportedEncodingException that servlets expect.
         public synchronized BufferedReader getReader() throws IOException {
             if (reader == null) {
                 String charset = Objects.toString(getCharacterEncoding(), "ISO-8859-1");
@@ -133,8 +133,8 @@ public final class MonitorFilter implements Filter {
         }
 
         @Override
-        public AsyncContext startAsync(ServletRequest request, ServletResponse answer) {
-            return listenTo(super.startAsync(request, answer));
+        public AsyncContext startAsync(ServletRequest request, ServletResponse servletResponse) {
+            return listenTo(super.startAsync(request, servletResponse));
         }
 
         private AsyncContext listenTo(AsyncContext async) {
@@ -150,7 +150,7 @@ public final class MonitorFilter implements Filter {
             if (!isAsync && isAsyncStarted()) {
                 listenTo(getAsyncContext());
             } else if (!isAsync) {
-                own.end(this::outcome);
+                monitored.end(this::outcome);
             }
         }
 
@@ -162,7 +162,7 @@ public final class MonitorFilter implements Filter {
         @Override
         public void onError(AsyncEvent event) {
             if (event.getThrowable() instanceof IOException) {
-                response.clientLeft();
+                response.onClientDisconnect();
             }
             failed = true;
         }
@@ -174,17 +174,17 @@ public final class MonitorFilter implements Filter {
 
         @Override
         public void onComplete(AsyncEvent event) {
-            own.end(this::outcome);
+            monitored.end(this::outcome);
         }
 
         private synchronized MonitoredRequest.Outcome outcome() {
-            long announced = own.announcedBytes();
-            long read = own.requestBody.bytes();
-            boolean isEmpty = announced < 0 && read == 0 && getHeader("transfer-encoding") == null;
-            own.requestBody.end(read, read == announced || isEmpty || (input != null && input.hasEnded()));
+            long contentLength = monitored.contentLength();
+            long read = monitored.requestBody.bytes();
+            boolean isEmpty = contentLength < 0 && read == 0 && getHeader("transfer-encoding") == null;
+            monitored.requestBody.end(read, read == contentLength || isEmpty || (input != null && input.hasEnded()));
             int status = response.end(failed, getMethod().equals("HEAD"));
             String endpoint =
-                    getAttribute(SPRING_PATTERN) instanceof String pattern ? context + servletPath + pattern : mapped;
+                    getAttribute(SPRING_PATTERN) instanceof String pattern ? context + servletPath + pattern : mappedEndpoint;
             return new MonitoredRequest.Outcome(endpoint, status, response::headers);
         }
     }

@@ -18,15 +18,15 @@ public final class MonitoredRequest {
     /** The endpoint of requests that no route has matched. */
     static final String UNMATCHED = "(unmatched)";
 
-    /** The status of a request whose client has left before the response, as in nginx. */
-    static final int CLIENT_LEFT = 499;
+    /** The status of a request whose client disconnected before the response, as in nginx. */
+    static final int CLIENT_CLOSED_REQUEST = 499;
 
     private static final Pattern GEO = Pattern.compile("cf-(ip(country|city|latitude|longitude)|region)|x-vercel-ip-.*"
             + "|x-nf-geo|cloudfront-viewer-(country.*|city|l.*itude)|x-appengine-(country|region|city.*)");
     private static final Pattern SECRET = Pattern.compile("passw|passphrase|token|secret|cookie|credential|session"
             + "|(^|[-_])auth|(key|pass|pwd|sig|signature|jwt|otp|assertion)$");
     private static final Pattern ID = Pattern.compile("[!-~]{1,128}");
-    /** By W3C Trace Context: only versions after 00 can have further fields, and an id of zeros is no id. */
+    /** Follows W3C Trace Context: only versions after 00 may have extra fields, and all-zero IDs are invalid. */
     private static final Pattern TRACEPARENT = Pattern.compile(
             "(?!ff|00.{54})[\\da-f]{2}-(?!0{32})([\\da-f]{32})-(?!0{16})([\\da-f]{16})-[\\da-f]{2}(?:-|$)");
 
@@ -75,7 +75,7 @@ public final class MonitoredRequest {
         this.path = path;
         query = head.query();
         ip = head.ip();
-        headers = joined(head.headers());
+        headers = mergeHeaders(head.headers());
         Matcher trace = TRACEPARENT.matcher(headers.getOrDefault("traceparent", ""));
         traceId = trace.lookingAt() ? trace.group(1) : null;
         parentSpanId = traceId == null ? null : trace.group(2);
@@ -95,7 +95,7 @@ public final class MonitoredRequest {
         return correlationId;
     }
 
-    /** Headers for calls to other services and for messages. They make this request the cause. */
+    /** Returns the correlation and causation headers to propagate to downstream calls and messages. */
     public Map<String, String> headers() {
         return Map.of("x-correlation-id", correlationId, "x-causation-id", id);
     }
@@ -109,13 +109,13 @@ public final class MonitoredRequest {
         user = name;
     }
 
-    /** Replaces the address of the connection, such as that of a proxy. */
+    /** Overrides the client IP address, for example behind a proxy. */
     public void setIp(String address) {
         ip = address;
     }
 
     /** The Content-Length of the request; -1 without one. */
-    long announcedBytes() {
+    long contentLength() {
         try {
             return Math.max(-1, Long.parseLong(headers.getOrDefault("content-length", "-1")));
         } catch (NumberFormatException e) {
@@ -123,7 +123,7 @@ public final class MonitoredRequest {
         }
     }
 
-    /** Only the first call counts. It never throws. */
+    /** Queues the record of this request. Later calls are ignored. Never throws. */
     void end(Supplier<Outcome> outcome) {
         Duration duration = Duration.ofNanos(System.nanoTime() - startNanos);
         try {
@@ -131,22 +131,22 @@ public final class MonitoredRequest {
                 recordSender.add(line(outcome.get(), duration));
             }
         } catch (RuntimeException e) {
-            recordSender.failed(e);
+            recordSender.reportFailure(e);
         }
     }
 
     private byte[] line(Outcome outcome, Duration duration) {
         String template = Objects.requireNonNullElse(endpoint, outcome.endpoint());
-        long announced = announcedBytes();
+        long contentLength = contentLength();
         JsonLineBuilder json = new JsonLineBuilder()
                 .text("method", method)
                 .text("path", path)
                 .text("endpoint", template)
-                .plain("status", outcome.status())
-                .plain("time_ms", timeMillis)
-                .plain("duration_ms", duration.toNanos() / 1e6)
-                .plain("request_bytes", announced >= 0 ? announced : requestBody.bytes())
-                .plain("response_bytes", responseBody.bytes())
+                .literal("status", outcome.status())
+                .literal("time_ms", timeMillis)
+                .literal("duration_ms", duration.toNanos() / 1e6)
+                .literal("request_bytes", contentLength >= 0 ? contentLength : requestBody.bytes())
+                .literal("response_bytes", responseBody.bytes())
                 .text("id", id)
                 .text("correlation_id", correlationId)
                 .text("causation_id", idIn(headers, "x-causation-id").orElse(null))
@@ -160,9 +160,9 @@ public final class MonitoredRequest {
                         name -> GEO.matcher(name).matches()
                                 || (content.headers().contains(name) && isPublic(name)));
         content.labels().forEach(json::text);
-        if (sampled || isChosen(new RequestMonitor.Ended(method, path, template, outcome.status(), duration))) {
+        if (sampled || shouldCapture(new RequestMonitor.Ended(method, path, template, outcome.status(), duration))) {
             json.open("capture").text("query", query).texts("headers", headers, this::isPublic);
-            json.texts("response_headers", joined(outcome.headers().get()), this::isPublic);
+            json.texts("response_headers", mergeHeaders(outcome.headers().get()), this::isPublic);
             requestBody.writeTo(json, "body");
             responseBody.writeTo(json, "response_body");
             json.close();
@@ -170,12 +170,12 @@ public final class MonitoredRequest {
         return json.line();
     }
 
-    private boolean isChosen(RequestMonitor.Ended request) {
+    private boolean shouldCapture(RequestMonitor.Ended request) {
         Predicate<RequestMonitor.Ended> when = content.when();
         try {
             return when != null && when.test(request);
         } catch (RuntimeException e) {
-            recordSender.failed(e);
+            recordSender.reportFailure(e);
             return false;
         }
     }
@@ -188,7 +188,7 @@ public final class MonitoredRequest {
         return Optional.ofNullable(headers.get(name)).filter(ID.asMatchPredicate());
     }
 
-    private static Map<String, String> joined(Iterable<Map.Entry<String, String>> headers) {
+    private static Map<String, String> mergeHeaders(Iterable<Map.Entry<String, String>> headers) {
         Map<String, String> all = new LinkedHashMap<>();
         for (Map.Entry<String, String> header : headers) {
             all.merge(header.getKey().toLowerCase(Locale.ROOT), header.getValue(), (one, next) -> one + ", " + next);

@@ -22,11 +22,12 @@ public final class RequestMonitor implements AutoCloseable {
     private static final int BODY_BYTES_LIMIT = 1 << 20;
 
     /**
-     * Numbers of records. Each record is in one of them.
+     * Record counts by state. Each record is counted exactly once.
      *
-     * @param rejected the server has found them invalid
-     * @param dropped the buffer was full, the server has refused their batch, or the monitor was closed
-     * @param unknown their batch got no answer; the server can have stored them, so they are not sent again
+     * @param rejected records that the server found invalid
+     * @param dropped records lost because the buffer was full, the server refused their batch, or the monitor was
+     *     closed
+     * @param unknown records whose batch got no response; they may have been stored, so they are not resent
      */
     public record Stats(long waiting, long accepted, long rejected, long dropped, long unknown) {}
 
@@ -45,7 +46,7 @@ public final class RequestMonitor implements AutoCloseable {
     private final double sampleRate;
     private final Predicate<String> skip;
     private final RequestRecordSender recordSender;
-    // SecureRandom can wait, so it only gives the start values.
+    // SecureRandom can block, so it only provides the seeds.
     private final Random random;
     private final String idPrefix;
     private final AtomicLong ids;
@@ -63,11 +64,7 @@ public final class RequestMonitor implements AutoCloseable {
         ids = new AtomicLong(seeds.nextLong());
     }
 
-    /**
-     * Starts the options of a monitor.
-     *
-     * @param server such as {@code http://127.0.0.1:15500}
-     */
+    /** Creates a builder. @param server the server's base URL, such as {@code http://127.0.0.1:15500} */
     public static Builder builder(String server, String project) {
         URI base = URI.create(server.replaceFirst("/$", ""));
         require(
@@ -86,13 +83,13 @@ public final class RequestMonitor implements AutoCloseable {
         recordSender.flush();
     }
 
-    /** Flushes. What is not sent by then, and every later record, is dropped. */
+    /** Flushes and stops the monitor. Records that are still unsent, and all later records, are dropped. */
     @Override
     public void close() {
         recordSender.close();
     }
 
-    /** Null if the request is not recorded. */
+    /** Starts monitoring a request. Returns null if the request is not recorded. */
     @Nullable
     MonitoredRequest begin(String method, String path, Supplier<MonitoredRequest.Head> head) {
         try {
@@ -103,7 +100,7 @@ public final class RequestMonitor implements AutoCloseable {
             boolean sampled = sampleRate > 0 && random.nextDouble() < sampleRate;
             return new MonitoredRequest(content, recordSender, id, sampled, method, path, head.get());
         } catch (RuntimeException e) {
-            recordSender.failed(e);
+            recordSender.reportFailure(e);
             return null;
         }
     }
@@ -134,12 +131,12 @@ public final class RequestMonitor implements AutoCloseable {
             this.route = route;
         }
 
-        /** An API key or a token. */
+        /** Sets the API key or token. */
         public Builder token(String key) {
             return token(() -> key);
         }
 
-        /** It is called for each batch. */
+        /** Sets a supplier of the API key or token, which is called for each batch. */
         public Builder token(Supplier<String> keys) {
             token = keys;
             return this;
@@ -160,7 +157,10 @@ public final class RequestMonitor implements AutoCloseable {
             return this;
         }
 
-        /** Request headers that are sent with every record, beside those in which platforms name the place of a client. */
+        /**
+         * Sets the request headers to include in every record, in addition to the geolocation headers of CDNs and
+         * hosting platforms.
+         */
         public Builder headers(String... names) {
             headers = lowerCase(names);
             return this;
@@ -179,13 +179,13 @@ public final class RequestMonitor implements AutoCloseable {
             return this;
         }
 
-        /** Chooses further requests for a capture after their end. */
-        public Builder captureWhen(Predicate<Ended> chosen) {
-            when = chosen;
+        /** Also captures the completed requests that match this predicate, in addition to the sampled ones. */
+        public Builder captureWhen(Predicate<Ended> predicate) {
+            when = predicate;
             return this;
         }
 
-        /** Of each captured body; at most 1 MiB. Default: 16 KiB. */
+        /** Sets the maximum captured size of each body, up to 1 MiB. Default: 16 KiB. */
         public Builder bodyBytesMax(int bytes) {
             require(bytes > 0 && bytes <= BODY_BYTES_LIMIT, "bodyBytesMax must be from 1 byte to 1 MiB");
             bodyBytesMax = bytes;
@@ -204,20 +204,23 @@ public final class RequestMonitor implements AutoCloseable {
             return this;
         }
 
-        /** The longest time for one batch. Default: 5 s. */
+        /** Sets the timeout for sending one batch. Default: 5 s. */
         public Builder timeout(Duration time) {
             timeout = checked("timeout", time);
             return this;
         }
 
-        /** The most bytes of records that are not sent yet. Further records are dropped. Default: 8 MiB. */
+        /** Sets the maximum size of the unsent records. Further records are dropped. Default: 8 MiB. */
         public Builder bufferBytesMax(long bytes) {
             require(bytes > 0, "bufferBytesMax must be positive");
             bufferBytesMax = bytes;
             return this;
         }
 
-        /** Gets the first of consecutive failures, and must not block. Default: a warning to {@link System.Logger}. */
+        /**
+         * Sets the listener for the first failure of a series. It must not block. Default: a warning to
+         * {@link System.Logger}.
+         */
         public Builder onError(Consumer<Exception> listener) {
             onError = listener;
             return this;

@@ -27,7 +27,7 @@ final class RequestRecordSender {
     private static final int BATCH_RECORDS_MAX = 1000;
     private static final int BATCH_BYTES_MAX = 512 << 10;
     private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
-    private static final int ANSWER_CHARACTERS_MAX = 500;
+    private static final int ERROR_BODY_CHARS_MAX = 500;
     private static final Pattern ACCEPTED = Pattern.compile("\"accepted\":(\\d{1,4})\\b");
 
     private enum Failure {
@@ -46,8 +46,8 @@ final class RequestRecordSender {
     private final HttpClient http;
     private final Thread thread = new Thread(this::run, "synap-requests");
     private final AtomicBoolean reported = new AtomicBoolean();
-    /** Held while a batch is sent. The threads of requests never take it. */
-    private final Object sending = new Object();
+    /** Held while a batch is sent. Request threads never acquire it. */
+    private final Object sendLock = new Object();
 
     // Guarded by this. A line stays in the queue until its batch has an outcome.
     private final ArrayDeque<byte[]> lines = new ArrayDeque<>();
@@ -73,7 +73,7 @@ final class RequestRecordSender {
         this.timeout = timeout;
         this.bytesMax = bytesMax;
         this.onError = onError;
-        // With the shorter limit, a server that cannot be reached is told apart from one that does not answer.
+        // The shorter connect timeout distinguishes an unreachable server from an unresponsive one.
         http = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(timeout.dividedBy(2))
@@ -91,7 +91,7 @@ final class RequestRecordSender {
 
     void add(byte[] line) {
         if (!offer(line) && !closed) {
-            failed(new IllegalStateException("records are dropped: bufferBytesMax is reached"));
+            reportFailure(new IllegalStateException("records are dropped: bufferBytesMax is reached"));
         }
     }
 
@@ -108,7 +108,7 @@ final class RequestRecordSender {
         return true;
     }
 
-    void failed(Exception failure) {
+    void reportFailure(Exception failure) {
         try {
             if (!reported.getAndSet(true)) {
                 onError.accept(failure);
@@ -141,10 +141,10 @@ final class RequestRecordSender {
         synchronized (this) {
             end = removed + lines.size();
         }
-        boolean goesOn = true;
-        while (goesOn) {
-            synchronized (sending) {
-                goesOn = sendBefore(end);
+        boolean hasMore = true;
+        while (hasMore) {
+            synchronized (sendLock) {
+                hasMore = sendBefore(end);
             }
         }
     }
@@ -152,7 +152,7 @@ final class RequestRecordSender {
     void close() {
         closed = true;
         LockSupport.unpark(thread);
-        synchronized (sending) {
+        synchronized (sendLock) {
             flush();
             synchronized (this) {
                 dropped += remove(lines.size());
@@ -163,12 +163,12 @@ final class RequestRecordSender {
             try {
                 client.close();
             } catch (Exception e) {
-                failed(e);
+                reportFailure(e);
             }
         }
     }
 
-    /** False if no record before {@code end} is left, or if the batch has failed. */
+    /** Sends one batch. Returns false if no record before {@code end} remains, or if the batch failed. */
     private boolean sendBefore(long end) {
         byte[][] batch;
         synchronized (this) {
@@ -182,14 +182,14 @@ final class RequestRecordSender {
         while (count < batch.length && body.size() < BATCH_BYTES_MAX) {
             body.writeBytes(batch[count++]);
         }
-        CompletableFuture<HttpResponse<String>> answer;
+        CompletableFuture<HttpResponse<String>> response;
         try {
-            answer = http.sendAsync(request(body.toByteArray()), HttpResponse.BodyHandlers.ofString());
+            response = http.sendAsync(request(body.toByteArray()), HttpResponse.BodyHandlers.ofString());
         } catch (RuntimeException e) {
             return fail(Failure.RETRY, count, e);
         }
         try {
-            return answered(answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS), count);
+            return handleResponse(response.get(timeout.toNanos(), TimeUnit.NANOSECONDS), count);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
             boolean isUnsent = cause instanceof ConnectException
@@ -202,7 +202,7 @@ final class RequestRecordSender {
             Thread.currentThread().interrupt();
             return fail(Failure.UNKNOWN, count, e);
         } finally {
-            answer.cancel(true);
+            response.cancel(true);
         }
     }
 
@@ -211,21 +211,21 @@ final class RequestRecordSender {
                 .header("Content-Type", "application/x-ndjson")
                 .POST(HttpRequest.BodyPublishers.ofByteArray(body));
         String key = token.get().strip();
-        // The error of the JDK would contain the token.
+        // Validated here, because the JDK's error message would contain the token.
         if (!key.matches("[ -~]*")) {
             throw new IllegalArgumentException("the token contains characters that a header cannot have");
         }
         return (key.isEmpty() ? request : request.header("Authorization", "Bearer " + key)).build();
     }
 
-    private boolean answered(HttpResponse<String> answer, int count) {
-        int status = answer.statusCode();
-        String text = answer.body();
+    private boolean handleResponse(HttpResponse<String> response, int count) {
+        int status = response.statusCode();
+        String text = response.body();
         Matcher receipt = ACCEPTED.matcher(text);
         if (status / 100 != 2 || !receipt.find()) {
-            // The answer of a proxy does not say whether the server has received the batch.
+            // A proxy's error response does not reveal whether the server received the batch.
             Failure other = status / 100 == 3 || status / 100 == 4 ? Failure.REFUSED : Failure.UNKNOWN;
-            return fail(text.contains("\"retry_is_safe\":true") ? Failure.RETRY : other, count, problem(answer));
+            return fail(text.contains("\"retry_is_safe\":true") ? Failure.RETRY : other, count, responseError(response));
         }
         int stored = Integer.parseInt(receipt.group(1));
         synchronized (this) {
@@ -236,14 +236,14 @@ final class RequestRecordSender {
         if (stored == count) {
             reported.set(false);
         } else {
-            failed(problem(answer));
+            reportFailure(responseError(response));
         }
         return true;
     }
 
-    private static IOException problem(HttpResponse<String> answer) {
-        String start = answer.body().substring(0, Math.min(answer.body().length(), ANSWER_CHARACTERS_MAX));
-        return new IOException("the server has answered with " + answer.statusCode() + ": " + start);
+    private static IOException responseError(HttpResponse<String> response) {
+        String start = response.body().substring(0, Math.min(response.body().length(), ERROR_BODY_CHARS_MAX));
+        return new IOException("the server has answered with " + response.statusCode() + ": " + start);
     }
 
     private boolean fail(Failure failure, int count, Exception cause) {
@@ -255,7 +255,7 @@ final class RequestRecordSender {
                 unknown += remove(count);
             }
         }
-        failed(cause);
+        reportFailure(cause);
         return false;
     }
 

@@ -33,7 +33,7 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         this.router = router;
     }
 
-    /** Empty for a request that is not recorded. */
+    /** Returns the monitoring state of a request; empty if the request is not recorded. */
     public static Optional<MonitoredRequest> of(RoutingContext context) {
         HttpServerResponse response = context.response();
         return Proxy.isProxyClass(response.getClass())
@@ -52,12 +52,12 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
     }
 
     /**
-     * Vert.x shows the content of a response to no handler, and keeps only the last handler for its end. So the router gets
-     * a proxy of the response.
+     * Gives the router a dynamic proxy of the response, because Vert.x has no hook for the response body and keeps only
+     * the last end handler.
      */
     private final class Watched extends HttpServerRequestWrapper implements InvocationHandler {
         private final MonitoredRequest request;
-        private final HttpServerResponse real;
+        private final HttpServerResponse realResponse;
         private final HttpServerResponse proxy;
         private volatile @Nullable Handler<Void> onEnd;
         private volatile @Nullable Handler<Void> onClose;
@@ -66,10 +66,10 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         Watched(HttpServerRequestInternal http, MonitoredRequest request) {
             super(http);
             this.request = request;
-            real = http.response();
+            realResponse = http.response();
             proxy = (HttpServerResponse) Proxy.newProxyInstance(
                     HttpServerResponse.class.getClassLoader(), new Class<?>[] {HttpServerResponse.class}, this);
-            real.endHandler(nothing -> ended(onEnd)).closeHandler(nothing -> ended(onClose));
+            realResponse.endHandler(nothing -> ended(onEnd)).closeHandler(nothing -> ended(onClose));
         }
 
         @Override
@@ -79,23 +79,23 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
 
         @Override
         public HttpServerRequest handler(@Nullable Handler<Buffer> handler) {
-            super.handler(handler == null ? null : chunk -> handler.handle(keep(chunk, request.requestBody)));
+            super.handler(handler == null ? null : chunk -> handler.handle(capture(chunk, request.requestBody)));
             return this;
         }
 
         @Override
         public Future<Buffer> body() {
-            return super.body().map(all -> request.requestBody.space() == 0 ? all : keepOnly(all));
+            return super.body().map(wholeBody -> request.requestBody.remainingCapacity() == 0 ? wholeBody : replaceCapture(wholeBody));
         }
 
-        /** Each call of {@link #body} gets the whole body. */
-        private Buffer keepOnly(Buffer all) {
+        /** Replaces the captured bytes, because each call of {@link #body} returns the whole body. */
+        private Buffer replaceCapture(Buffer wholeBody) {
             request.requestBody.clear();
-            return keep(all, request.requestBody);
+            return capture(wholeBody, request.requestBody);
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The parameter of endHandler and closeHandler.
+        @SuppressWarnings("unchecked") // The casts match the parameter type of endHandler and closeHandler.
         public @Nullable Object invoke(Object self, Method method, @Nullable Object @Nullable [] arguments)
                 throws Throwable {
             Object first = arguments == null ? null : arguments[0];
@@ -109,33 +109,33 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
                     return self;
                 }
                 case "equals" -> {
-                    return real.equals(first)
+                    return realResponse.equals(first)
                             || (first != null
                                     && Proxy.isProxyClass(first.getClass())
                                     && equals(Proxy.getInvocationHandler(first)));
                 }
                 case "reset" -> isReset = true;
                 case "write", "end", "send" ->
-                    keepWritten(first, arguments != null && arguments.length > 1 ? arguments[1] : null);
+                    captureWritten(first, arguments != null && arguments.length > 1 ? arguments[1] : null);
                 default -> {}
             }
             try {
-                Object result = method.invoke(real, arguments);
-                return real.equals(result) ? self : result;
+                Object result = method.invoke(realResponse, arguments);
+                return realResponse.equals(result) ? self : result;
             } catch (InvocationTargetException e) {
                 throw e.getTargetException();
             }
         }
 
-        private void keepWritten(@Nullable Object chunk, @Nullable Object encoding) {
-            if (request.responseBody.space() == 0) {
+        private void captureWritten(@Nullable Object chunk, @Nullable Object encoding) {
+            if (request.responseBody.remainingCapacity() == 0) {
                 return;
             }
             if (chunk instanceof Buffer bytes) {
-                keep(bytes, request.responseBody);
+                capture(bytes, request.responseBody);
             } else if (chunk instanceof String text) {
-                String start = text.substring(0, Math.min(text.length(), request.responseBody.space() + 1));
-                keep(Buffer.buffer(start, Objects.toString(encoding, "UTF-8")), request.responseBody);
+                String start = text.substring(0, Math.min(text.length(), request.responseBody.remainingCapacity() + 1));
+                capture(Buffer.buffer(start, Objects.toString(encoding, "UTF-8")), request.responseBody);
             }
         }
 
@@ -147,21 +147,21 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         }
 
         private MonitoredRequest.Outcome outcome() {
-            int status = real.headWritten() ? real.getStatusCode() : MonitoredRequest.CLIENT_LEFT;
+            int status = realResponse.headWritten() ? realResponse.getStatusCode() : MonitoredRequest.CLIENT_CLOSED_REQUEST;
             boolean hasBody = !method().name().equals("HEAD") && status != 204 && status != 304;
-            long announced = request.announcedBytes();
-            boolean isEmpty = announced <= 0 && !headers().contains("transfer-encoding") && bytesRead() == 0;
-            request.requestBody.end(bytesRead(), isEnded() || isEmpty || bytesRead() == announced);
-            request.responseBody.end(hasBody ? real.bytesWritten() : 0, real.ended());
+            long contentLength = request.contentLength();
+            boolean isEmpty = contentLength <= 0 && !headers().contains("transfer-encoding") && bytesRead() == 0;
+            request.requestBody.end(bytesRead(), isEnded() || isEmpty || bytesRead() == contentLength);
+            request.responseBody.end(hasBody ? realResponse.bytesWritten() : 0, realResponse.ended());
             String endpoint = routes.template(router, method(), Objects.toString(path(), "/"), status);
-            return new MonitoredRequest.Outcome(endpoint, isReset ? 500 : status, real::headers);
+            return new MonitoredRequest.Outcome(endpoint, isReset ? 500 : status, realResponse::headers);
         }
     }
 
-    private static Buffer keep(Buffer chunk, HttpBodyCapture body) {
-        int length = Math.min(chunk.length(), body.space());
+    private static Buffer capture(Buffer chunk, HttpBodyCapture body) {
+        int length = Math.min(chunk.length(), body.remainingCapacity());
         if (length > 0) {
-            body.keep(chunk.getBytes(0, length), 0, length);
+            body.capture(chunk.getBytes(0, length), 0, length);
         }
         return chunk;
     }

@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the template of a request among the routes of a router. Thread-safe. A routing context cannot tell it: it knows
- * neither the routes of sub-routers, nor the route of a request that has failed or that an earlier handler has refused.
+ * Resolves the route template of a request by matching it against a router's routes. Thread-safe. The routing context
+ * is not sufficient: it lacks the routes of sub-routers, and the route of a request that failed or was rejected by an
+ * earlier handler.
  */
 final class VertxRouteTemplateResolver {
     private static final int ROUTES_MAX = 10_000;
@@ -31,16 +32,19 @@ final class VertxRouteTemplateResolver {
         if (shapes.size() > ROUTES_MAX) {
             shapes.clear();
         }
-        String found = find(router, method, path, status != 404);
-        return found == null ? MonitoredRequest.UNMATCHED : found;
+        String template = find(router, method, path, status != 404);
+        return template == null ? MonitoredRequest.UNMATCHED : template;
     }
 
-    /** The first route for exactly this path. Without one, the last route with a wildcard, since earlier ones are filters. */
+    /**
+     * Returns the template of the first exact match. Otherwise returns that of the last wildcard match, since earlier
+     * ones are filters, or null.
+     */
     private @Nullable String find(Router router, HttpMethod method, String path, boolean withWildcards) {
         String wildcard = null;
         for (Route route : router.getRoutes()) {
             Set<HttpMethod> methods = route.methods();
-            Shape shape = shapes.computeIfAbsent(route, VertxRouteTemplateResolver::shape)
+            Shape shape = shapes.computeIfAbsent(route, VertxRouteTemplateResolver::compileRoute)
                     .orElse(null);
             if (shape == null || (methods != null && !methods.isEmpty() && !methods.contains(method))) {
                 continue;
@@ -64,11 +68,11 @@ final class VertxRouteTemplateResolver {
         return wildcard;
     }
 
-    /** Empty for a handler of all paths. */
-    private static Optional<Shape> shape(Route route) {
+    /** Compiles a route's path to a pattern; empty for a catch-all handler. */
+    private static Optional<Shape> compileRoute(Route route) {
         String path = route.getPath();
         if (path == null && route.isRegexPath()) {
-            return expression(route.getName());
+            return compileRegexRoute(route.getName());
         }
         if (path == null && route.getSubRouter() == null) {
             return Optional.empty();
@@ -82,8 +86,8 @@ final class VertxRouteTemplateResolver {
                         : new Shape(plain, Pattern.compile(parts + "(/.*|)")));
     }
 
-    /** Vert.x shows a regular expression only as the name of its route. */
-    private static Optional<Shape> expression(String name) {
+    /** Compiles a regex route, whose expression Vert.x exposes only as the route's name. */
+    private static Optional<Shape> compileRegexRoute(String name) {
         try {
             return Optional.of(new Shape(name, Pattern.compile(name)));
         } catch (PatternSyntaxException e) {

@@ -27,8 +27,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What holds for every framework. An application answers {@code /users/…} with the correlation id and {@code /echo} with the
- * body, throws at {@code /fail}, and sends {@code one} at {@code /stream}, then {@code two} when the test continues it.
+ * Contract tests that every framework integration must pass. The test application responds to {@code /users/…} with the
+ * correlation id and to {@code /echo} with the request body, and throws at {@code /fail}. At {@code /stream} it sends
+ * {@code one}, and then {@code two} when the test resumes it.
  */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -43,7 +44,7 @@ abstract class MiddlewareContract {
     private RequestMonitor monitor;
     private int port;
 
-    /** Returns the port. */
+    /** Starts the test application and returns its port. */
     abstract int start(RequestMonitor own) throws Exception;
 
     @BeforeAll
@@ -107,7 +108,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void aRecordHasNoQueryAndOnlyChosenHeaders() throws Exception {
+    void requestRecordOmitsQueryAndKeepsOnlyAllowlistedHeaders() throws Exception {
         send(request("/health"));
         HttpResponse<String> response = send(request("/users/7?token=hidden")
                 .headers("X-Request-Id", "r\"1", "X-Causation-Id", "c1", "CF-IPCountry", "DE", "X-Region", "north")
@@ -124,7 +125,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void theCorrelationIdFallsBackToTheTraceAndThenToTheRequest() throws Exception {
+    void correlationIdFallsBackToTraceIdThenToGeneratedRequestId() throws Exception {
         String parent = "00-" + TRACE + "-00f067aa0ba902b7-01";
         send(request("/users/1").headers("X-Correlation-Id", "c", "X-Request-Id", "r", "traceparent", parent));
         assertHas(receiver.take(), "{'correlation_id':'c'}");
@@ -135,7 +136,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void onlyALaterVersionOfTraceparentCanHaveFurtherFields() throws Exception {
+    void extraTraceparentFieldsAreAcceptedOnlyForFutureVersions() throws Exception {
         String rest = "-" + TRACE + "-00f067aa0ba902b7-01";
         for (String valid : List.of("cc" + rest, "cc" + rest + "-more")) {
             send(request("/users/1").header("traceparent", valid));
@@ -148,7 +149,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void unknownPathsShareOneEndpointAndAThrownErrorKeepsItsOwn() throws Exception {
+    void unknownPathIsRecordedAsUnmatchedAndHandlerErrorKeepsItsRoute() throws Exception {
         assertThat(recorded("/wp-admin/1")).isEqualTo("404 (unmatched)");
         assertThat(recorded("/fail")).isEqualTo("500 /fail");
     }
@@ -183,7 +184,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void aStreamIsNotHeldBack() throws Exception {
+    void streamingResponseIsNotBuffered() throws Exception {
         try (InputStream body = HTTP.send(request("/stream").build(), BodyHandlers.ofInputStream())
                 .body()) {
             assertThat(body.readNBytes(3)).asString().isEqualTo("one");
@@ -199,7 +200,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void aClientThatLeavesDuringItsUploadGets499() throws Exception {
+    void clientDisconnectDuringUploadIsRecordedAs499() throws Exception {
         open("POST /echo HTTP/1.1\r\nHost: shop\r\nContent-Length: 6\r\n\r\nabc")
                 .close();
 

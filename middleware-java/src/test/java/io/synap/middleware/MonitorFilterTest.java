@@ -91,7 +91,7 @@ final class MonitorFilterTest extends MiddlewareContract {
     }
 
     @Test
-    void endpointsAreTheMappingsOfServletsOrOfSpring() throws Exception {
+    void recordedEndpointIsServletMappingOrSpringRoute() throws Exception {
         assertThat(recorded("/users/7")).isEqualTo("200 /users/*");
         assertThat(recorded("/spring/7")).isEqualTo("200 /spring/{id}");
     }

@@ -25,7 +25,7 @@ final class RealServerTest {
     private static final String KEY = "the-key-of-the-tests";
 
     @Test
-    void recordsAndCapturesArrive(@TempDir Path folder) throws Exception {
+    void middlewareDeliversRequestRecordsAndCapturesToServer(@TempDir Path folder) throws Exception {
         Process server = start(folder);
         Vertx vertx = Vertx.vertx();
         try {

@@ -33,7 +33,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void onlyABatchThatWasNotStoredIsSentAgain() {
+    void batchIsRetriedOnlyWhenServerMarksRetryAsSafe() {
         RequestMonitor monitor = options.build();
         receiver.answers.addAll(List.of(
                 "503 {\"retry_is_safe\":true}",
@@ -55,7 +55,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void aBatchWithoutAnAnswerIsNotSentAgain() {
+    void timedOutBatchIsNotRetried() {
         receiver.answers.add("0");
         RequestMonitor monitor = options.timeout(Duration.ofMillis(200)).build();
         record(monitor, 2);
@@ -69,7 +69,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void recordsWaitForAServerWithinTheLimit() throws IOException {
+    void recordsAreBufferedUpToByteLimitWhileServerIsDown() throws IOException {
         int port = receiver.port();
         receiver.close();
         RequestMonitor monitor = options.bufferBytesMax(1000).build();
@@ -97,7 +97,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void failuresOfTheApplicationsFunctionsLoseNoRecordAndShowNoToken() {
+    void throwingCapturePredicateLosesNoRecordAndErrorsDoNotLeakToken() {
         options.captureWhen(_ -> {
             throw new IllegalStateException("predicate");
         });
@@ -113,7 +113,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void wrongOptionsAreRefused() {
+    void builderRejectsInvalidOptions() {
         assertThatIllegalArgumentException().isThrownBy(() -> RequestMonitor.builder("localhost:15500", "shop"));
         assertThatIllegalArgumentException().isThrownBy(() -> RequestMonitor.builder("http://localhost", "a/b"));
         assertThatIllegalArgumentException().isThrownBy(() -> options.sampleRate(Double.NaN));

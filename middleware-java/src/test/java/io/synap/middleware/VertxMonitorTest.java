@@ -81,7 +81,7 @@ final class VertxMonitorTest extends MiddlewareContract {
     }
 
     @Test
-    void aStreamThatItsClientLeavesKeepsItsStatusAndTheHandlerOfItsEnd() throws Exception {
+    void clientDisconnectMidStreamKeepsStatusAndRunsEndHandler() throws Exception {
         ends.drainPermits();
         try (Socket socket = open("GET /stream HTTP/1.1\r\nHost: shop\r\n\r\n")) {
             assertThat(socket.getInputStream().read()).isPositive();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class HashSlotsTest {
     @Test
-    void slotsAreThoseOfTheRedisClusterSpecification() {
+    void slotsMatchRedisClusterSpecification() {
         assertThat(slotOf("123456789")).isEqualTo(0x31c3);
         assertThat(slotOf("foo")).isEqualTo(12182);
         assertThat(slotOf("bar")).isEqualTo(5061);
@@ -18,7 +18,7 @@ class HashSlotsTest {
     }
 
     @Test
-    void onlyTheTagInBracesCountsUnlessItIsEmpty() {
+    void nonEmptyHashTagDeterminesTheSlot() {
         assertThat(slotOf("{user1000}.following")).isEqualTo(slotOf("user1000"));
         assertThat(slotOf("a longer prefix {user1000}.followers")).isEqualTo(slotOf("user1000"));
         assertThat(slotOf("foo{}{bar}")).isEqualTo(reference("foo{}{bar}".getBytes(StandardCharsets.US_ASCII)));
@@ -29,7 +29,7 @@ class HashSlotsTest {
     }
 
     @Test
-    void everyLengthAgreesWithTheDefinitionBitByBit() {
+    void slotsOfRandomKeysMatchBitwiseCrc16Reference() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         System.out.println("HashSlotsTest: -Dsynap.seed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class TopicPartitionerTest {
     /** The values from Kafka's tests of its hash function. */
     @Test
-    void hashesAreThoseOfKafka() {
+    void murmur2MatchesKafkaTestVectors() {
         assertThat(murmur2("21")).isEqualTo(-973932308);
         assertThat(murmur2("foobar")).isEqualTo(-790332482);
         assertThat(murmur2("a-little-bit-long-string")).isEqualTo(-985981536);
@@ -51,7 +51,7 @@ class TopicPartitionerTest {
     }
 
     @Test
-    void theNameOfARoomContainsItsPartition() {
+    void topicAndPartitionRoundTripThroughRoomName() {
         for (String room : List.of("orders/0", "orders/17", "a/b/999999")) {
             byte[] name = room.getBytes(StandardCharsets.UTF_8);
             byte[] topic = TopicPartitioner.topicOfRoom(name);

@@ -43,7 +43,7 @@ final class BackupTest {
     }
 
     @Test
-    void aBackupOfARunningServerIsRestoredAsABranch() throws IOException {
+    void onlineBackupIsRestoredWithNewReplicationHistoryId() throws IOException {
         ReplicationHistory original;
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {
             for (int i = 0; i < 100; i++) {
@@ -64,7 +64,7 @@ final class BackupTest {
 
     /** The command line copies the backup that a running server has made. */
     @Test
-    void aBackupOfALeaderlessMemberIsRestoredButNeverVerified() throws IOException {
+    void backupOfLeaderlessNodeIsRestorableButFlaggedAsAppliedWritesOnly() throws IOException {
         Path online = Path.of("/online");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "key", new byte[5]);
@@ -118,7 +118,7 @@ final class BackupTest {
     }
 
     @Test
-    void aBackupOfAReplicaInAFullSyncStaysIncompleteAndFollowsNobody() throws IOException {
+    void backupOfReplicaDuringFullSyncIsMarkedIncompleteAndNotRestorable() throws IOException {
         ShardSequenceVector stored = storeAndBackUp(Path.of("/complete"));
         new ReplicaOfState("primary:15600", "", false, ShardSequenceVector.of(shard -> stored.get(shard) + 1))
                 .write(files, TestNode.DIRECTORY);
@@ -131,7 +131,7 @@ final class BackupTest {
     }
 
     @Test
-    void aStoppedServerCanBeBackedUpToo() throws IOException {
+    void offlineBackupRestoresAllOperations() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             for (int i = 0; i < 50; i++) {
                 node.set(i % 4, "key" + i, new byte[200]);
@@ -150,7 +150,7 @@ final class BackupTest {
     /** If a backup is copied and both copies are used by servers, their histories are different. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void eachServerStartedWithABackupHasASeparateHistory(boolean running) throws IOException {
+    void serversStartedFromSameBackupGetDistinctReplicationHistories(boolean running) throws IOException {
         ReplicationHistory original;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
@@ -175,7 +175,7 @@ final class BackupTest {
     }
 
     @Test
-    void backupsContainTheTimeOfTheState() throws IOException {
+    void backupIncludesThePersistedClock() throws IOException {
         PersistedClock time = new PersistedClock("boot", 70, -30);
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             time.write(files, TestNode.DIRECTORY);
@@ -201,7 +201,7 @@ final class BackupTest {
 
     /** If an incomplete copy were accepted, the missing operations would be lost without notice. */
     @Test
-    void anInterruptedCopyCanOnlyBeRepeated() throws IOException {
+    void interruptedBackupIsUnusableButCanBeRetried() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
         }
@@ -242,7 +242,7 @@ final class BackupTest {
     }
 
     @Test
-    void aDamagedCopyCanOnlyBeRepeated() throws IOException {
+    void backupOfCorruptLogFailsAndCanBeRetriedAfterRepair() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {
             node.awaitSynced(node.set(1, "a", new byte[200]));
             Path log = TestNode.DIRECTORY.resolve("log-0000000000000001.segment");
@@ -259,7 +259,7 @@ final class BackupTest {
     /** Without -r, rm leaves folders. The next start would apply their content to the restored data. */
     @ParameterizedTest
     @ValueSource(strings = {"incoming/COMPLETE", "consensus/log"})
-    void nothingIsRestoredBesideTheRestOfEarlierData(String rest, @TempDir Path folder) throws IOException {
+    void restoreRejectsDirectoryWithLeftoverData(String rest, @TempDir Path folder) throws IOException {
         DiskFileStore disk = new DiskFileStore();
         Path data = folder.resolve("data");
         new TestNode(folder.resolve("backup"), disk, TestNode.options(FsyncPolicy.OS), 1).close();
@@ -273,7 +273,7 @@ final class BackupTest {
     }
 
     @Test
-    void nothingIsOverwritten() throws IOException {
+    void backupRejectsNonEmptyTargetDirectory() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
             BackupCreator.create(node.persistence(), files, TARGET);

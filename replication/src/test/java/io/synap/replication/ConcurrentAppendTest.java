@@ -26,7 +26,7 @@ final class ConcurrentAppendTest {
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void theOperationsOfEachThreadAreInOrder(FsyncPolicy policy) throws Exception {
+    void concurrentAppendsAreRecoveredInPerThreadOrder(FsyncPolicy policy) throws Exception {
         List<String> expected = new ArrayList<>();
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(policy), 1)) {
             runThreads(node);

@@ -23,15 +23,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Changed bits and missing files: a start never gives a wrong state without an error, and after a repair a start always
- * works.
- */
+/** Tests bit flips and missing files: startup never loads wrong data silently, and always succeeds after a repair. */
 final class DataCorruptionTest {
     private static final Path DIRECTORY = TestNode.DIRECTORY;
     private static final Random RANDOM = new Random(7);
 
-    /** Some operations in a few segments, and two snapshots if requested. The server was closed or killed. */
+    /**
+     * Creates a data directory with a few WAL segments and, optionally, two snapshots. The server is then closed or
+     * killed.
+     */
     private static SimulatedFileStore directory(boolean snapshots, boolean closed) throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
@@ -79,7 +79,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void aChangedBitIsAlwaysDetected() throws IOException {
+    void bitFlipInAnyFileIsDetected() throws IOException {
         for (boolean snapshots : new boolean[] {false, true}) {
             for (boolean closed : new boolean[] {false, true}) {
                 SimulatedFileStore files = directory(snapshots, closed);
@@ -125,7 +125,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void aMissingFileStopsTheStart() throws IOException {
+    void missingRequiredFileFailsStartupUntilRepaired() throws IOException {
         for (boolean snapshots : new boolean[] {false, true}) {
             SimulatedFileStore files = directory(snapshots, true);
             for (String name : names(files)) {
@@ -146,7 +146,7 @@ final class DataCorruptionTest {
         }
     }
 
-    /** Files that are kept only as a fallback are not read by a start. */
+    /** Whether the file is kept only as a fallback, so that startup does not read it. */
     private static boolean isBehindTheNewestSnapshot(SimulatedFileStore files, String name) throws IOException {
         SimulatedFileStore without = files.copy();
         without.delete(DIRECTORY.resolve(name));
@@ -177,7 +177,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void aRepairKeepsTheOperationsAfterTheCountOfAShardHasOverflowed() throws IOException {
+    void repairKeepsOperationsAfterShardSequenceOverflow() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {
             node.execute(0, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 2));
@@ -203,7 +203,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void anIncompleteEndIsRemovedAndTheNextStartSucceeds() throws IOException {
+    void tornWalTailIsTruncatedAndNextStartupSucceeds() throws IOException {
         SimulatedFileStore files = directory(false, false);
         // As after a power cut, which the watermark need not survive.
         WalWatermark.delete(files, DIRECTORY);
@@ -234,7 +234,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void damageInTheLastAcknowledgedWriteOfAKilledServerStopsTheStart() throws IOException {
+    void corruptLastAcknowledgedWriteFailsStartupAfterKill() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "key", new byte[100]));
@@ -251,7 +251,7 @@ final class DataCorruptionTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void aSyncedEndThatIsTruncatedOrZeroedStopsTheStart(boolean closed, boolean zeroed) throws IOException {
+    void truncatedOrZeroedSyncedWalTailFailsStartup(boolean closed, boolean zeroed) throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "kept", new byte[100]));
@@ -288,7 +288,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void theDoctorFindsNothingInASoundDirectory() {
+    void doctorReportsNoDamageForIntactDirectory() {
         for (boolean snapshots : new boolean[] {false, true}) {
             try {
                 SimulatedFileStore files = directory(snapshots, true);
@@ -302,7 +302,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void theDoctorReportsWhatARepairWouldLose() throws IOException {
+    void doctorReportsNumberOfOperationsThatRepairWouldLose() throws IOException {
         SimulatedFileStore files = directory(false, true);
         files.flip(DIRECTORY.resolve(usedSegments(files).getFirst()), 3000 * 8);
         IntegrityReport report = doctor(files).examine(DIRECTORY);

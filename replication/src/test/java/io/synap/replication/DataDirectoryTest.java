@@ -19,7 +19,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which process may use a directory, and the messages of a refused start. */
+/** Tests data directory locking and the error messages of a failed startup. */
 final class DataDirectoryTest {
     private final DiskFileStore files = new DiskFileStore();
 
@@ -32,7 +32,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aRefusedSecondStartKeepsTheLockOfTheFirst() throws IOException {
+    void rejectedSecondStartupDoesNotReleaseDirectoryLock() throws IOException {
         TestNode node = start(folder);
         Object file = Files.getAttribute(folder.resolve(NodePersistence.LOCK), "unix:ino");
         assertThatThrownBy(() -> start(folder)).isInstanceOf(UnusableDataDirectoryException.class);
@@ -43,9 +43,9 @@ final class DataDirectoryTest {
         start(folder).close();
     }
 
-    /** Copies that a user or a tool created. */
+    /** The foreign files are copies that a user or a tool created. */
     @Test
-    void filesOfOthersAreLeftAlone() throws IOException {
+    void foreignFilesAreIgnoredAndPreserved() throws IOException {
         List<String> others = List.of(
                 "before-the-upgrade.snapshot",
                 "._snapshot-0000000000000001.snapshot",
@@ -69,7 +69,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
-    void aFolderIsLockedWithoutItsLockFileAndUnderEveryName() throws IOException {
+    void directoryStaysLockedWithoutLockFileAndViaOtherPaths() throws IOException {
         Path data = folder.resolve("data");
         Path link = folder.resolve("link");
         try (TestNode node = start(data)) {
@@ -87,7 +87,7 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void nothingIsSyncedInAFolderThatWasMoved() throws IOException {
+    void walSyncFailsAfterDataDirectoryIsMoved() throws IOException {
         Path data = folder.resolve("data");
         TestNode node = new TestNode(data, files, TestNode.options(FsyncPolicy.ALWAYS), 1);
         assertThat(node.awaitSynced(node.set(0, "a", new byte[5]))).isTrue();
@@ -104,7 +104,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aDeletedSegmentEndsTheLogWithoutAnyWrite() throws IOException {
+    void deletingActiveSegmentFailsIdleWal() throws IOException {
         TestNode node = start(folder.resolve("data"));
         Files.delete(folder.resolve("data/log-0000000000000001.segment"));
         AwaitConditions.awaitTrue(node.log()::failed);
@@ -113,7 +113,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aFolderAboveThatIsRenamedEndsTheLogToo() throws IOException {
+    void renamingParentDirectoryFailsWal() throws IOException {
         TestNode node = start(folder.resolve("above/data"));
         Files.move(folder.resolve("above"), folder.resolve("renamed"));
         AwaitConditions.awaitTrue(node.log()::failed);
@@ -121,7 +121,7 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void theErrorNamesAMissingFolder() {
+    void doctorErrorNamesMissingDirectory() {
         Path absent = folder.resolve("absent");
         DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         assertThatThrownBy(() -> doctor.examine(absent)).hasMessageStartingWith("there is no " + absent + ".\n");
@@ -129,14 +129,14 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void aFileIsNotAFolder() throws IOException {
+    void startupFailsIfDataPathIsRegularFile() throws IOException {
         Path file = Files.createFile(folder.resolve("file"));
         assertThatThrownBy(() -> start(file)).hasMessageContaining(file + " is not a folder");
         assertThatThrownBy(() -> start(file.resolve("data"))).hasMessageContaining(file + " is not a folder");
     }
 
     @Test
-    void aLaterFormatIsNotDamage() throws IOException {
+    void newerFileFormatIsRejectedButNotReportedAsCorruption() throws IOException {
         try (TestNode node = start(folder)) {
             node.set(0, "a", new byte[5]);
         }

@@ -39,10 +39,10 @@ final class DiskFailureTest {
         assertThatThrownBy(node::close).hasMessageContaining("failed");
     }
 
-    /** The start reads data from the system's cache, but a power cut shows that it was never on the disk. */
+    /** After a failed fsync, startup reads the data from the page cache although it never reached the disk. */
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void dataOfAFailedSyncIsStoredAgainFirst(FsyncPolicy policy) throws IOException {
+    void startupRewritesDataOfFailedFsyncSoItSurvivesPowerLoss(FsyncPolicy policy) throws IOException {
         TestNode node = new TestNode(files, policy, 1);
         assertThat(node.awaitSynced(node.set(0, "a", new byte[600]))).isTrue();
         files.failSyncs(path -> path.toString().contains("log-"));
@@ -62,7 +62,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aCloseThatWasNotSyncedDoesNotCount() throws IOException {
+    void failedFsyncOnCloseCountsAsUncleanShutdown() throws IOException {
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "a", new byte[5]));
         files.failSyncs(path -> path.toString().contains("log-"));
@@ -104,9 +104,9 @@ final class DiskFailureTest {
         }
     }
 
-    /** The cause can have ended long before the segment is needed, as a lack of file descriptors does. */
+    /** A transient cause, such as a lack of file descriptors, can be gone long before the segment is needed. */
     @Test
-    void aSegmentThatFailedEarlierIsPreparedAgain() throws IOException {
+    void failedSegmentPreallocationIsRetried() throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
         PersistenceOptions options =
                 new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
@@ -122,7 +122,7 @@ final class DiskFailureTest {
 
     /** The fsync of the directory follows the rename, and needs one more file descriptor. */
     @Test
-    void aSegmentThatFailedAfterItsRenameIsPreparedAgain() throws IOException {
+    void segmentPreallocationThatFailsAfterRenameIsRetried() throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
         PersistenceOptions options =
                 new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
@@ -141,9 +141,9 @@ final class DiskFailureTest {
         }
     }
 
-    /** Segments become smaller while a disk fills, and so does the first one of a start on a full disk. */
+    /** Segments shrink as the disk fills up. The first segment after a startup on a full disk is small too. */
     @Test
-    void aSmallSegmentHasCapacityForRemovals() throws IOException {
+    void smallSegmentOnFullDiskKeepsCapacityForDeletes() throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
         PersistenceOptions options =
                 new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
@@ -159,7 +159,7 @@ final class DiskFailureTest {
 
     /** A snapshot requests a segment after history was trimmed, which is the remedy for a full disk. */
     @Test
-    void aRequestedSegmentWithoutDiskSpaceDoesNotStopTheLog() throws IOException {
+    void segmentRolloverRequestOnFullDiskDoesNotBlockWal() throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
         PersistenceOptions options =
                 new PersistenceOptions(usual.log().withSegmentBytes(64 << 10), usual.snapshots(), usual.loadThreads());
@@ -182,7 +182,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void recordsWithoutDiskSpaceWait() throws IOException {
+    void pendingRecordIsSyncedOnceDiskSpaceIsFreed() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {
             files.fillUpAfter(1000);
             // Larger than a segment, so its space was not reserved.
@@ -197,7 +197,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aStartOnAFullDiskNamesTheFolderWithoutSpace() {
+    void startupErrorOnFullDiskNamesDataDirectory() {
         files.fillUpAfter(100);
         assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 1))
                 .isInstanceOf(UnusableDataDirectoryException.class)
@@ -205,7 +205,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aFullDiskOnlyAbandonsTheSnapshot() throws IOException {
+    void fullDiskDuringSnapshotFailsSnapshotButNotWal() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {
             node.set(0, "a", new byte[5]);
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
@@ -223,7 +223,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aCancelledImageIsStartedAgain() throws IOException {
+    void cancelledShardSnapshotIsRetriedTwiceThenFails() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 node.set(shard, "a", new byte[5]);
@@ -242,7 +242,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aSnapshotInterruptedAtAnyWriteLeavesTheOldOne() throws IOException {
+    void powerLossDuringSnapshotKeepsPreviousSnapshotUsable() throws IOException {
         for (int cut = 0; cut < 40; cut++) {
             SimulatedFileStore each = new SimulatedFileStore();
             TestNode node = new TestNode(each, FsyncPolicy.ALWAYS, cut);
@@ -289,7 +289,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aSegmentThatCannotBeDeletedLeavesNoGap() throws IOException {
+    void failedSegmentDeletionLeavesNoGapInWal() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             files.failDeletions(path -> path.toString().endsWith("2.segment"));
             for (int i = 0; i < 300; i++) {
@@ -323,7 +323,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void onlyAnUncleanStartBranchesTheHistory() throws IOException {
+    void onlyUncleanRestartBranchesReplicationHistory() throws IOException {
         ReplicationHistory founded;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             founded = node.persistence().history();
@@ -343,7 +343,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void appendingWithoutCheckingForCapacityBlocks() throws IOException {
+    void appendWithoutCapacityCheckBlocksAndLosesNoRecords() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1);
                 FileIoBuffer operation = new FileIoBuffer(1024)) {
             int length = OperationCodec.encode(TestOperations.set("a", new byte[800]), operation.address());
@@ -358,7 +358,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aFailedLogNeverOverwritesWhatIsNotOnDisk() throws IOException {
+    void appendToFailedWalThrowsInsteadOfOverwritingUnsyncedRecords() throws IOException {
         TestNode node = new TestNode(files, FsyncPolicy.OS, 1);
         FileIoBuffer operation = new FileIoBuffer(1024);
         files.failSyncs(path -> true);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The histories in the manifest, and those in the log. */
+/** Tests that the replication histories in the manifest stay consistent with those in the WAL. */
 final class HistoryBranchingTest {
     private static final Path DIRECTORY = TestNode.DIRECTORY;
     private final SimulatedFileStore files = new SimulatedFileStore();
@@ -27,10 +27,10 @@ final class HistoryBranchingTest {
         return new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
     }
 
-    /** More histories than the manifest keeps; the log still contains all of them. */
+    /** The kills create more histories than the manifest keeps, while the WAL still contains all of them. */
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void aServerThatIsStoppedHardAHundredTimesStartsAgain(FsyncPolicy policy) throws IOException {
+    void serverRecoversAllDataAfterHundredKills(FsyncPolicy policy) throws IOException {
         for (int stop = 0; stop < 100; stop++) {
             TestNode node = new TestNode(files, policy, stop);
             assertThat(node.state().operations(3)).isEqualTo(stop);
@@ -44,9 +44,9 @@ final class HistoryBranchingTest {
         }
     }
 
-    /** So the manifest contains only histories in which something was done. */
+    /** This keeps histories without any operations out of the manifest. */
     @Test
-    void aStartInterruptedAfterTheManifestCreatesNoSecondHistory() throws IOException {
+    void startupInterruptedAfterManifestWriteReusesHistoryId() throws IOException {
         TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1);
         node.awaitSynced(node.set(3, "a", new byte[1]));
         files.killProcess();
@@ -70,7 +70,7 @@ final class HistoryBranchingTest {
     }
 
     @Test
-    void theLogOfAnotherDirectoryIsFoundByTheDoctorToo() throws IOException {
+    void manifestOfAnotherDirectoryFailsStartupAndIsRepairedByDoctor() throws IOException {
         Path other = Path.of("/other");
         for (Path each : List.of(DIRECTORY, other)) {
             try (TestNode node = new TestNode(each, files, TestNode.options(FsyncPolicy.OS), each.hashCode())) {

@@ -9,10 +9,10 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** A server receives the data of another one. */
+/** Tests the receiving side of a full sync. */
 final class IncomingCopyTest {
     @Test
-    void aCrashInTheMiddleLeavesThePresentData() throws IOException {
+    void crashDuringFullSyncKeepsExistingData() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         SnapshotInfo announced;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Reading the log while it is written, continued in new segments and trimmed. */
+/** Tests tailing the WAL during appends, segment rollovers and trimming. */
 final class LogFollowerTest {
     private static final int SHARDS = 5;
 
@@ -34,12 +34,12 @@ final class LogFollowerTest {
     private record Seen(int shard, long sequence, String key) {}
 
     @TempDir
-    @SuppressWarnings("NullAway.Init") // JUnit sets it.
+    @SuppressWarnings("NullAway.Init") // Injected by JUnit.
     private Path directory;
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void everyOperationIsReadOnceInItsOrder(FsyncPolicy policy) {
+    void tailerReadsEveryOperationOnceInShardOrder(FsyncPolicy policy) {
         SeededTestRunner.run(3, seed -> {
             try {
                 follow(policy, new Random(seed), directory.resolve(policy.name() + seed));
@@ -147,7 +147,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void fromAnyPointOnItReadsExactlyWhatFollows() throws IOException {
+    void tailerOpenedAtAnyPositionReadsExactlyTheLaterOperations() throws IOException {
         Random random = new Random(7);
         List<Seen> appended = new ArrayList<>();
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
@@ -203,7 +203,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void anOpenSegmentIsReadToItsEndThoughItIsDeleted() throws IOException {
+    void tailerFinishesOpenSegmentAfterItIsDeleted() throws IOException {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             node.set(1, "first", new byte[200]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
@@ -245,7 +245,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void damageEndsTheFollowerAndNotTheLog() throws IOException {
+    void corruptSegmentFailsTailerWhileWalStaysWritable() throws IOException {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             for (int i = 0; i < 100; i++) {
                 node.set(1, "key" + i, new byte[200]);

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class PowerCutTest {
     private static final int SHARDS_USED = 5;
 
-    /** The content of a node after each sequence of a shard. */
+    /** Records the expected content of each shard after each sequence number. */
     private static final class Witness {
         private final List<List<String>> states = new ArrayList<>();
         private final long[] acknowledged = new long[SHARDS_USED];
@@ -281,7 +281,7 @@ final class PowerCutTest {
         }
     }
 
-    /** Here the log's last mark is in two sectors, and the end record that follows it is in the second one. */
+    /** The value size makes the last WAL mark span two sectors, with the end record in the second sector. */
     @Test
     void anInterruptedCloseNeverPreventsTheNextStart() throws IOException {
         Random random = new Random(7);
@@ -301,7 +301,7 @@ final class PowerCutTest {
     }
 
     @Test
-    void everythingIsThereAfterAClose() throws IOException {
+    void cleanShutdownPersistsUnsyncedWrites() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             assertThat(node.persistence().recovery().describe())

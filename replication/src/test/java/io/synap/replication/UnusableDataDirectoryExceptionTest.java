@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class UnusableDataDirectoryExceptionTest {
     @Test
-    void theCommandForARepairCanBeCopiedIntoAShell() {
+    void repairCommandInMessageIsShellQuoted() {
         assertThat(UnusableDataDirectoryException.damaged(Path.of("/Ann's data"), "It is damaged.", ""))
                 .hasMessageEndingWith("doctor --data '/Ann'\\''s data' --repair");
     }

@@ -11,8 +11,8 @@ import io.synap.protocol.operation.OperationType;
 import java.lang.foreign.Arena;
 
 /**
- * Measures the time that a session adds to a SET of 16 and 64 bytes in one shard, and the memory of sessions.
- * Arguments: the number of keys (100,000), and the number of sessions (50).
+ * Measures the time that an idempotency session adds to a SET (16-byte key, 64-byte value) in one shard, and the memory
+ * per session. Arguments: the number of keys (100,000), and the number of sessions (50).
  */
 public final class SessionSpeedMain {
     private static final int OPERATIONS = 5_000_000;
@@ -27,17 +27,17 @@ public final class SessionSpeedMain {
     private final OperationOutcome outcome = new OperationOutcome();
     private final int keys;
     private final int sessions;
-    private final long plain;
+    private final long plainOperation;
     private final long key;
-    private final long stamped;
-    private long number;
+    private final long idempotentOperation;
+    private long lastSequence;
 
     private SessionSpeedMain(Arena arena, int keys, int sessions) {
         this.keys = keys;
         this.sessions = sessions;
-        plain = arena.allocate(256).address();
-        stamped = arena.allocate(256).address();
-        key = EncodedOperation.putPrefix(plain, OperationType.SET, 0, KEY_BYTES, VALUE_BYTES, 0, 0);
+        plainOperation = arena.allocate(256).address();
+        idempotentOperation = arena.allocate(256).address();
+        key = EncodedOperation.putPrefix(plainOperation, OperationType.SET, 0, KEY_BYTES, VALUE_BYTES, 0, 0);
         RawMemory.fill(key, KEY_BYTES + VALUE_BYTES, (byte) 'x');
     }
 
@@ -51,52 +51,52 @@ public final class SessionSpeedMain {
 
     private void run() {
         for (int round = 0; round < ROUNDS; round++) {
-            long without = sets(false);
-            long within = sets(true);
+            long plainNanos = timeSets(false);
+            long sessionNanos = timeSets(true);
             System.out.printf(
-                    "SET %d ns, with a stamp and in a session %d ns%n", without / OPERATIONS, within / OPERATIONS);
+                    "SET %d ns, with a stamp and in a session %d ns%n", plainNanos / OPERATIONS, sessionNanos / OPERATIONS);
         }
-        long before = heap();
+        long before = usedHeapBytes();
         long accounted = shard.sessions().usedBytes();
         for (int i = 1; i <= 5_000; i++) {
-            set(i, new IdempotencySessionId(1, i), ++number);
+            set(i, new IdempotencySessionId(1, i), ++lastSequence);
         }
         System.out.printf(
                 "5000 more sessions: %d B of heap each, %d B accounted, %d in all%n",
-                (heap() - before) / 5_000,
+                (usedHeapBytes() - before) / 5_000,
                 (shard.sessions().usedBytes() - accounted) / 5_000,
                 shard.sessions().count());
         engine.close();
     }
 
-    private static long heap() {
-        long least = Long.MAX_VALUE;
+    private static long usedHeapBytes() {
+        long minBytes = Long.MAX_VALUE;
         for (int i = 0; i < 5; i++) {
             System.gc();
             Runtime runtime = Runtime.getRuntime();
-            least = Math.min(least, runtime.totalMemory() - runtime.freeMemory());
+            minBytes = Math.min(minBytes, runtime.totalMemory() - runtime.freeMemory());
         }
-        return least;
+        return minBytes;
     }
 
-    private long sets(boolean inSession) {
+    private long timeSets(boolean inSession) {
         long begin = System.nanoTime();
         for (int i = 0; i < OPERATIONS; i++) {
             RawMemory.putLong(key, (i * 0x9e3779b9L) % keys);
             if (inSession) {
-                set(i, new IdempotencySessionId(0, 1 + i % sessions), ++number);
+                set(i, new IdempotencySessionId(0, 1 + i % sessions), ++lastSequence);
             } else {
-                apply(plain);
+                apply(plainOperation);
             }
         }
         return System.nanoTime() - begin;
     }
 
-    private void set(int value, IdempotencySessionId session, long at) {
+    private void set(int value, IdempotencySessionId session, long sequence) {
         RawMemory.putLong(key + KEY_BYTES, value);
-        long answeredBelow = Math.max(1, at - (long) IN_FLIGHT * sessions);
-        IdempotencyHeader.copy(plain, stamped, session.high(), session.low(), at, answeredBelow, 0);
-        apply(stamped);
+        long answeredBelow = Math.max(1, sequence - (long) IN_FLIGHT * sessions);
+        IdempotencyHeader.copy(plainOperation, idempotentOperation, session.high(), session.low(), sequence, answeredBelow, 0);
+        apply(idempotentOperation);
     }
 
     private void apply(long operation) {

@@ -62,13 +62,13 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
     }
 
     @Override
-    public BenchConsumer taker(int port, String queue, int batch) throws IOException {
+    public BenchConsumer consumer(int port, String queue, int batch) throws IOException {
         return new Prefetched(connect(port), queue, batch);
     }
 
-    /** Does not include messages that a consumer holds. */
+    /** Excludes messages that are delivered but not yet acknowledged. */
     @Override
-    public long held(int port, String queue) throws IOException {
+    public long messageCount(int port, String queue) throws IOException {
         try (Connection connection = connect(port)) {
             return connection.createChannel().queueDeclarePassive(queue).getMessageCount();
         }
@@ -88,7 +88,7 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
     }
 
     /**
-     * Counts deliveries on the client library's thread. The taking thread is woken when the prefetch is used up,
+     * Counts deliveries on the client library's thread. The consuming thread is woken when the prefetch window is full,
      * because no more messages arrive before the ack.
      */
     private static final class Prefetched implements BenchConsumer {
@@ -98,7 +98,7 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
         private final Channel channel;
         private final int batch;
         private final ReentrantLock lock = new ReentrantLock();
-        private final Condition full = lock.newCondition();
+        private final Condition prefetchFull = lock.newCondition();
 
         // Guarded by the lock.
         private int delivered;
@@ -114,63 +114,63 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
                 @Override
                 public void handleDelivery(
                         String consumer, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
-                    Prefetched.this.delivered(envelope, body);
+                    Prefetched.this.onDelivery(envelope, body);
                 }
 
                 @Override
                 public void handleShutdownSignal(String consumer, ShutdownSignalException signal) {
-                    failed(String.valueOf(signal.getMessage()));
+                    recordFailure(String.valueOf(signal.getMessage()));
                 }
             });
         }
 
         @Override
         public int take() throws IOException, InterruptedException {
-            int taken;
+            int consumed;
             lock.lock();
             try {
-                long left = WAIT_NANOS;
-                while (delivered < batch && failure.isEmpty() && left > 0) {
-                    left = full.awaitNanos(left);
+                long remainingNanos = WAIT_NANOS;
+                while (delivered < batch && failure.isEmpty() && remainingNanos > 0) {
+                    remainingNanos = prefetchFull.awaitNanos(remainingNanos);
                 }
                 if (!failure.isEmpty()) {
                     throw new MeasurementException("RabbitMQ's consumer failed: " + failure);
                 }
-                taken = delivered;
+                consumed = delivered;
                 delivered = 0;
-                if (taken > 0) {
+                if (consumed > 0) {
                     channel.basicAck(lastTag, true);
                 }
             } finally {
                 lock.unlock();
             }
-            return taken;
+            return consumed;
         }
 
-        private void delivered(Envelope envelope, byte[] body) {
+        private void onDelivery(Envelope envelope, byte[] body) {
             lock.lock();
             try {
                 if (envelope.isRedeliver()) {
-                    failed("a message was delivered twice");
+                    recordFailure("a message was delivered twice");
                 }
-                BenchmarkPayload.require(body);
+                BenchmarkPayload.verify(body);
                 lastTag = envelope.getDeliveryTag();
                 delivered++;
                 if (delivered == batch) {
-                    full.signal();
+                    prefetchFull.signal();
                 }
             } catch (MeasurementException e) {
-                failed(String.valueOf(e.getMessage()));
+                recordFailure(String.valueOf(e.getMessage()));
             } finally {
                 lock.unlock();
             }
         }
 
-        private void failed(String reason) {
+        private void recordFailure(String reason) {
             lock.lock();
             try {
                 failure = reason;
-                full.signal();
+                prefetchFull.signal();
             } finally {
                 lock.unlock();
             }

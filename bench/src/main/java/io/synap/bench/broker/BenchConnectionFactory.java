@@ -2,7 +2,7 @@ package io.synap.bench.broker;
 
 import java.io.IOException;
 
-/** Opens one more connection of the same kind. */
+/** Opens a publisher or consumer connection on each call. */
 @FunctionalInterface
 public interface BenchConnectionFactory<T> {
     T connect() throws IOException, InterruptedException;

@@ -16,7 +16,7 @@ public interface BenchConsumer extends Closeable {
      */
     int take() throws IOException, InterruptedException;
 
-    /** A consumer that owns this connection. */
+    /** Creates a consumer that runs the action and owns the connection. */
     static BenchConsumer over(Closeable connection, Action action) {
         return new BenchConsumer() {
             @Override

@@ -13,7 +13,7 @@ public interface BenchPublisher extends Closeable {
     /** Sends this many messages together, and returns when the server has confirmed all of them. */
     void publish(int count) throws IOException, InterruptedException;
 
-    /** A publisher that owns this connection. */
+    /** Creates a publisher that runs the action and owns the connection. */
     static BenchPublisher over(Closeable connection, Action action) {
         return new BenchPublisher() {
             @Override

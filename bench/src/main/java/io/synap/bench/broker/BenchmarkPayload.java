@@ -13,7 +13,7 @@ public final class BenchmarkPayload {
     /** Throws an exception if a received message is wrong. */
     @FunctionalInterface
     interface Check {
-        void require(byte[] bytes, int from, int length);
+        void verify(byte[] bytes, int from, int length);
     }
 
     private BenchmarkPayload() {}
@@ -24,13 +24,13 @@ public final class BenchmarkPayload {
     }
 
     /** Checks the length and both ends, which is fast and enough to detect a wrong message. */
-    static void require(byte[] bytes, int from, int length) {
+    static void verify(byte[] bytes, int from, int length) {
         if (length != BYTES || bytes[from] != CONTENT[0] || bytes[from + BYTES - 1] != CONTENT[BYTES - 1]) {
             throw new MeasurementException("a message of " + length + " bytes was received that was never sent");
         }
     }
 
-    static void require(byte[] bytes) {
-        require(bytes, 0, bytes.length);
+    static void verify(byte[] bytes) {
+        verify(bytes, 0, bytes.length);
     }
 }

@@ -14,10 +14,12 @@ public interface BrokerBenchClient {
     BenchPublisher publisher(int port, String name) throws IOException, InterruptedException;
 
     /**
-     * @param batch how many messages it takes at once; for servers that push messages, the prefetch
+     * Opens a consumer connection.
+     *
+     * @param batch the number of messages consumed per call; the prefetch count for servers that push messages
      */
-    BenchConsumer taker(int port, String name, int batch) throws IOException, InterruptedException;
+    BenchConsumer consumer(int port, String name, int batch) throws IOException, InterruptedException;
 
     /** The number of unacknowledged messages, or of events. Some servers update this number with a delay. */
-    long held(int port, String name) throws IOException, InterruptedException;
+    long messageCount(int port, String name) throws IOException, InterruptedException;
 }

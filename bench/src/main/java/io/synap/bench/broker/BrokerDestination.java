@@ -18,9 +18,9 @@ public record BrokerDestination(BrokerBenchClient client, int port, String name)
         return this;
     }
 
-    public ConnectionPool connect(int publishers, int takers, int batch) throws IOException, InterruptedException {
+    public ConnectionPool connect(int publishers, int consumers, int batch) throws IOException, InterruptedException {
         return ConnectionPool.of(
-                publishers, takers, batch, () -> client.publisher(port, name), () -> client.taker(port, name, batch));
+                publishers, consumers, batch, () -> client.publisher(port, name), () -> client.consumer(port, name, batch));
     }
     /** Publishes this many messages. */
     public void fill(long count, int batch) throws IOException, InterruptedException {
@@ -28,12 +28,15 @@ public record BrokerDestination(BrokerBenchClient client, int port, String name)
             var _ = pool.publish(count);
         }
     }
-    /** Fails unless it has exactly this many messages. It waits, because some servers update the number with a delay. */
-    public void requireHeld(long expected) throws IOException, InterruptedException {
+    /**
+     * Waits until the destination holds exactly the expected number of messages, and fails on timeout. Some servers
+     * update the count with a delay.
+     */
+    public void awaitMessageCount(long expected) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + SETTLE_TIMEOUT.toNanos();
-        for (long held = client.held(port, name); held != expected; held = client.held(port, name)) {
+        for (long actual = client.messageCount(port, name); actual != expected; actual = client.messageCount(port, name)) {
             if (System.nanoTime() - deadline > 0) {
-                throw new MeasurementException("%s has %d messages, expected %d".formatted(name, held, expected));
+                throw new MeasurementException("%s has %d messages, expected %d".formatted(name, actual, expected));
             }
             LockSupport.parkNanos(POLL.toNanos());
         }

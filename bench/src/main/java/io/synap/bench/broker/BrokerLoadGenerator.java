@@ -44,57 +44,59 @@ public final class BrokerLoadGenerator {
     public record Outcome(OperationCost cost, Histogram confirmNanos, long published, long taken) {}
 
     private final Plan plan;
-    private final BenchConnectionFactory<BenchPublisher> publishing;
-    private final BenchConnectionFactory<BenchConsumer> taking;
+    private final BenchConnectionFactory<BenchPublisher> publisherFactory;
+    private final BenchConnectionFactory<BenchConsumer> consumerFactory;
     private final ServerCpuClock cpu;
 
-    // Shared with the workers.
+    // The counters and flags below are shared with the worker threads.
     private final AtomicLong published = new AtomicLong();
     private final AtomicLong taken = new AtomicLong();
     private volatile boolean mayPublish = true;
-    private volatile boolean mayTake = true;
+    private volatile boolean mayConsume = true;
     private volatile boolean recording;
 
     public BrokerLoadGenerator(
             Plan plan,
-            BenchConnectionFactory<BenchPublisher> publishing,
-            BenchConnectionFactory<BenchConsumer> taking,
+            BenchConnectionFactory<BenchPublisher> publisherFactory,
+            BenchConnectionFactory<BenchConsumer> consumerFactory,
             ServerCpuClock cpu) {
         this.plan = plan;
-        this.publishing = publishing;
-        this.taking = taking;
+        this.publisherFactory = publisherFactory;
+        this.consumerFactory = consumerFactory;
         this.cpu = cpu;
     }
 
-    /** Runs the load; may be called once. If messages are both published and taken, none is left at the end. */
+    /**
+     * Runs the load; may be called once. With both publishers and consumers, the backlog is drained before returning.
+     */
     public Outcome run() throws IOException, InterruptedException {
         try (LoadThreads threads = new LoadThreads(plan.publishers() + plan.takers());
                 ConnectionPool pool =
-                        ConnectionPool.of(plan.publishers(), plan.takers(), plan.batch(), publishing, taking)) {
+                        ConnectionPool.of(plan.publishers(), plan.takers(), plan.batch(), publisherFactory, consumerFactory)) {
             try {
                 return measure(threads, pool);
             } finally {
                 mayPublish = false;
-                mayTake = false;
+                mayConsume = false;
             }
         }
     }
 
     private Outcome measure(LoadThreads threads, ConnectionPool pool) throws IOException, InterruptedException {
         Histogram confirms = new SynchronizedHistogram(LATENCY_NANOS_MAX, 3);
-        List<Future<?>> takers = new ArrayList<>();
+        List<Future<?>> consumers = new ArrayList<>();
         List<Future<?>> publishers = new ArrayList<>();
-        pool.takers.forEach(each -> takers.add(threads.start(() -> take(each))));
+        pool.consumers.forEach(each -> consumers.add(threads.start(() -> consume(each))));
         pool.publishers.forEach(each -> publishers.add(threads.start(() -> confirms.add(publish(each)))));
-        threads.pass(plan.warmUp());
+        threads.runFor(plan.warmUp());
 
-        AtomicLong counted = plan.takers() > 0 ? taken : published;
-        long before = counted.get();
+        AtomicLong counter = plan.takers() > 0 ? taken : published;
+        long before = counter.get();
         CpuStopwatch watch = new CpuStopwatch(cpu);
         recording = true;
-        threads.pass(plan.measured());
-        long count = counted.get() - before;
-        OperationCost cost = watch.per(count);
+        threads.runFor(plan.measured());
+        long count = counter.get() - before;
+        OperationCost cost = watch.costPerOperation(count);
         recording = false;
 
         mayPublish = false;
@@ -102,8 +104,8 @@ public final class BrokerLoadGenerator {
         if (plan.publishers() > 0 && plan.takers() > 0) {
             drain(threads);
         }
-        mayTake = false;
-        threads.join(takers, DRAIN_TIMEOUT);
+        mayConsume = false;
+        threads.join(consumers, DRAIN_TIMEOUT);
         if (count == 0) {
             throw new MeasurementException("no message was transferred during the measurement");
         }
@@ -128,8 +130,8 @@ public final class BrokerLoadGenerator {
         return confirms;
     }
 
-    private void take(BenchConsumer benchConsumer) throws IOException, InterruptedException {
-        while (mayTake) {
+    private void consume(BenchConsumer benchConsumer) throws IOException, InterruptedException {
+        while (mayConsume) {
             taken.addAndGet(benchConsumer.take());
         }
     }

@@ -9,15 +9,15 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Open connections that together publish or consume a given number of messages. It is used to fill a
- * queue, and to measure publishing and consuming separately. Confined to the measuring thread.
+ * A set of open connections that together publish or consume a given number of messages. Used to fill a queue, and to
+ * measure publishing and consuming separately. Confined to the measuring thread.
  */
 public final class ConnectionPool implements AutoCloseable {
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     private final int batch;
     final List<BenchPublisher> publishers = new ArrayList<>();
-    final List<BenchConsumer> takers = new ArrayList<>();
+    final List<BenchConsumer> consumers = new ArrayList<>();
     private final LoadThreads threads;
 
     private ConnectionPool(int size, int batch) {
@@ -27,18 +27,18 @@ public final class ConnectionPool implements AutoCloseable {
 
     public static ConnectionPool of(
             int publishers,
-            int takers,
+            int consumers,
             int batch,
-            BenchConnectionFactory<BenchPublisher> publishing,
-            BenchConnectionFactory<BenchConsumer> taking)
+            BenchConnectionFactory<BenchPublisher> publisherFactory,
+            BenchConnectionFactory<BenchConsumer> consumerFactory)
             throws IOException, InterruptedException {
-        ConnectionPool connectionPool = new ConnectionPool(Math.max(publishers, takers), batch);
+        ConnectionPool connectionPool = new ConnectionPool(Math.max(publishers, consumers), batch);
         try {
             for (int i = 0; i < publishers; i++) {
-                connectionPool.publishers.add(publishing.connect());
+                connectionPool.publishers.add(publisherFactory.connect());
             }
-            for (int i = 0; i < takers; i++) {
-                connectionPool.takers.add(taking.connect());
+            for (int i = 0; i < consumers; i++) {
+                connectionPool.consumers.add(consumerFactory.connect());
             }
             return connectionPool;
         } catch (IOException | InterruptedException | RuntimeException e) {
@@ -49,46 +49,46 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Publishes this many messages; returns the nanoseconds until the last one is confirmed. */
     public long publish(long count) throws IOException, InterruptedException {
-        List<Callable<Long>> shares = new ArrayList<>();
+        List<Callable<Long>> tasks = new ArrayList<>();
         for (int i = 0; i < publishers.size(); i++) {
             BenchPublisher publisher = publishers.get(i);
             long share = share(count, i, publishers.size());
-            shares.add(() -> {
-                for (long left = share; left > 0; left -= batch) {
-                    publisher.publish((int) Math.min(left, batch));
+            tasks.add(() -> {
+                for (long remaining = share; remaining > 0; remaining -= batch) {
+                    publisher.publish((int) Math.min(remaining, batch));
                 }
                 return share;
             });
         }
-        return timed(shares);
+        return runTimed(tasks);
     }
 
     /**
-     * Takes this many messages, which must exist; returns the nanoseconds until the last one is acknowledged. The
-     * number must be a multiple of what all consumers together take at once.
+     * Consumes this many messages, which must exist; returns the nanoseconds until the last one is acknowledged. The
+     * count must be a multiple of the batch size times the number of consumers.
      */
-    public long take(long count) throws IOException, InterruptedException {
-        if (count % ((long) batch * takers.size()) != 0) {
-            throw new IllegalArgumentException(count + " is not a multiple of " + batch + " × " + takers.size());
+    public long consume(long count) throws IOException, InterruptedException {
+        if (count % ((long) batch * consumers.size()) != 0) {
+            throw new IllegalArgumentException(count + " is not a multiple of " + batch + " × " + consumers.size());
         }
-        List<Callable<Long>> shares = new ArrayList<>();
-        for (int i = 0; i < takers.size(); i++) {
-            BenchConsumer benchConsumer = takers.get(i);
-            long share = share(count, i, takers.size());
-            shares.add(() -> takeShare(benchConsumer, share));
+        List<Callable<Long>> tasks = new ArrayList<>();
+        for (int i = 0; i < consumers.size(); i++) {
+            BenchConsumer benchConsumer = consumers.get(i);
+            long share = share(count, i, consumers.size());
+            tasks.add(() -> consumeShare(benchConsumer, share));
         }
-        return timed(shares);
+        return runTimed(tasks);
     }
 
-    private long takeShare(BenchConsumer benchConsumer, long share) throws IOException, InterruptedException {
+    private long consumeShare(BenchConsumer benchConsumer, long share) throws IOException, InterruptedException {
         long lastSeen = System.nanoTime();
-        for (long left = share; left > 0; ) {
-            int taken = benchConsumer.take();
-            left -= taken;
-            if (taken > 0) {
+        for (long remaining = share; remaining > 0; ) {
+            int consumed = benchConsumer.take();
+            remaining -= consumed;
+            if (consumed > 0) {
                 lastSeen = System.nanoTime();
             } else if (System.nanoTime() - lastSeen > IDLE_NANOS_MAX) {
-                throw new MeasurementException(left + " expected messages did not arrive");
+                throw new MeasurementException(remaining + " expected messages did not arrive");
             }
         }
         return share;
@@ -98,9 +98,9 @@ public final class ConnectionPool implements AutoCloseable {
         return count * (index + 1) / size - count * index / size;
     }
 
-    private long timed(List<Callable<Long>> shares) throws IOException, InterruptedException {
+    private long runTimed(List<Callable<Long>> tasks) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        var _ = threads.sum(shares);
+        var _ = threads.sum(tasks);
         return System.nanoTime() - start;
     }
 
@@ -109,7 +109,7 @@ public final class ConnectionPool implements AutoCloseable {
         for (BenchPublisher publisher : publishers) {
             publisher.close();
         }
-        for (BenchConsumer benchConsumer : takers) {
+        for (BenchConsumer benchConsumer : consumers) {
             benchConsumer.close();
         }
         threads.close();

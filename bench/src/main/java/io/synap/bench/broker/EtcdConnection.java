@@ -16,7 +16,7 @@ final class EtcdConnection extends KvBenchConnection {
     private static final byte[] PUT = headers("Put");
     private static final byte[] RANGE = headers("Range");
 
-    // The types of frames, and their flags.
+    // HTTP/2 frame types and flags.
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int RESET = 3;
@@ -28,20 +28,20 @@ final class EtcdConnection extends KvBenchConnection {
     private static final int ACK = 1;
     private static final int END_HEADERS = 4;
 
-    /** Enough for the answers of a run, so the window is opened only once. */
+    /** The flow-control window. It covers all responses of a run, so one WINDOW_UPDATE is enough. */
     private static final int WINDOW_BYTES = 1 << 30;
 
     /** A gRPC message begins with a flag and its length. */
     private static final int PREFIX_BYTES = 5;
 
     private int stream = -1;
-    private final BufferedConnection link;
+    private final BufferedConnection connection;
 
     EtcdConnection(int port) throws IOException {
-        link = new BufferedConnection(port);
-        link.out().put(PREFACE);
-        frame(SETTINGS, 0, 0, new byte[0]);
-        frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
+        connection = new BufferedConnection(port);
+        connection.out().put(PREFACE);
+        writeFrame(SETTINGS, 0, 0, new byte[0]);
+        writeFrame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
     }
 
     /** The calls are sequential. */
@@ -50,9 +50,9 @@ final class EtcdConnection extends KvBenchConnection {
         for (int i = 0; i < count; i++) {
             ByteArrayOutputStream request = new ByteArrayOutputStream();
             request.write(1 << 3 | 2);
-            sized(request, requests.keyBytes(keys[i]));
+            writeLengthPrefixed(request, requests.keyBytes(keys[i]));
             request.write(2 << 3 | 2);
-            sized(request, requests.valueBytes(keys[i]));
+            writeLengthPrefixed(request, requests.valueBytes(keys[i]));
             var _ = call(PUT, request.toByteArray());
         }
     }
@@ -65,66 +65,66 @@ final class EtcdConnection extends KvBenchConnection {
     @Override
     public long size() throws IOException {
         // The fields key and range_end are "\0", which means all keys; count_only is true.
-        ByteBuffer answer = call(RANGE, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
+        ByteBuffer response = call(RANGE, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
         // The field header comes first. The field count follows unless it is 0.
-        int header = answer.get(PREFIX_BYTES + 1);
+        int header = response.get(PREFIX_BYTES + 1);
         long count = 0;
-        for (int at = PREFIX_BYTES + 2 + header + 1, shift = 0; at < answer.limit(); at++, shift += 7) {
-            count |= (long) (answer.get(at) & 0x7f) << shift;
+        for (int at = PREFIX_BYTES + 2 + header + 1, shift = 0; at < response.limit(); at++, shift += 7) {
+            count |= (long) (response.get(at) & 0x7f) << shift;
         }
         return count;
     }
 
     private ByteBuffer call(byte[] headers, byte[] message) throws IOException {
         stream += 2;
-        frame(HEADERS, END_HEADERS, stream, headers);
+        writeFrame(HEADERS, END_HEADERS, stream, headers);
         ByteBuffer data = ByteBuffer.allocate(PREFIX_BYTES + message.length);
-        frame(
+        writeFrame(
                 DATA,
                 END_STREAM,
                 stream,
                 data.put((byte) 0).putInt(message.length).put(message).array());
-        link.send();
-        ByteArrayOutputStream answer = new ByteArrayOutputStream();
+        connection.send();
+        ByteArrayOutputStream response = new ByteArrayOutputStream();
         boolean ended = false;
         while (!ended) {
-            ended = readFrame(answer);
+            ended = readFrame(response);
         }
-        if (answer.size() == 0) {
+        if (response.size() == 0) {
             // A call that fails has only headers.
             throw new MeasurementException("etcd has answered with an error");
         }
-        return ByteBuffer.wrap(answer.toByteArray());
+        return ByteBuffer.wrap(response.toByteArray());
     }
 
     /** Returns whether the call has ended. */
-    private boolean readFrame(ByteArrayOutputStream answer) throws IOException {
-        int lengthAndType = link.need(Integer.BYTES).getInt();
+    private boolean readFrame(ByteArrayOutputStream response) throws IOException {
+        int lengthAndType = connection.ensureReadable(Integer.BYTES).getInt();
         int type = lengthAndType & 0xff;
-        int flags = link.need(1).get();
-        link.take(Integer.BYTES);
+        int flags = connection.ensureReadable(1).get();
+        connection.take(Integer.BYTES);
         byte[] payload = new byte[lengthAndType >>> 8];
-        link.need(payload.length).get(payload);
+        connection.ensureReadable(payload.length).get(payload);
         if (type == RESET || type == GO_AWAY) {
             throw new MeasurementException("etcd has ended a call without an answer");
         } else if (type == DATA) {
-            answer.writeBytes(payload);
+            response.writeBytes(payload);
         } else if ((type == SETTINGS || type == PING) && (flags & ACK) == 0) {
-            // It is sent with the next call.
-            frame(type, ACK, 0, type == PING ? payload : new byte[0]);
+            // The ack is flushed with the next call.
+            writeFrame(type, ACK, 0, type == PING ? payload : new byte[0]);
         }
         return type == HEADERS && (flags & END_STREAM) != 0;
     }
 
-    private void frame(int type, int flags, int ofStream, byte[] payload) {
-        link.out()
+    private void writeFrame(int type, int flags, int streamId, byte[] payload) {
+        connection.out()
                 .putInt(payload.length << 8 | type)
                 .put((byte) flags)
-                .putInt(ofStream)
+                .putInt(streamId)
                 .put(payload);
     }
 
-    /** Literal fields without indexing (RFC 7541, section 6.2.2). */
+    /** Encodes the request headers as HPACK literal fields without indexing (RFC 7541, section 6.2.2). */
     private static byte[] headers(String method) {
         String[][] fields = {
             {":method", "POST"},
@@ -137,20 +137,20 @@ final class EtcdConnection extends KvBenchConnection {
         ByteArrayOutputStream block = new ByteArrayOutputStream();
         for (String[] field : fields) {
             block.write(0);
-            sized(block, BenchRespClient.ascii(field[0]));
-            sized(block, BenchRespClient.ascii(field[1]));
+            writeLengthPrefixed(block, BenchRespClient.ascii(field[0]));
+            writeLengthPrefixed(block, BenchRespClient.ascii(field[1]));
         }
         return block.toByteArray();
     }
 
-    /** Protobuf and HPACK both write fewer than 127 bytes after one byte with their number. */
-    private static void sized(ByteArrayOutputStream to, byte[] bytes) {
+    /** Writes a one-byte length and the bytes. This is valid in both Protobuf and HPACK for lengths below 127. */
+    private static void writeLengthPrefixed(ByteArrayOutputStream to, byte[] bytes) {
         to.write(bytes.length);
         to.writeBytes(bytes);
     }
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

@@ -10,20 +10,20 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * Numbered orders in JSON of 1,000 bytes each, with random ids, amounts, a signature and a note. Every sequence has the same ones,
- * so a reader verifies each byte and the order. Confined to one thread.
+ * Generates numbered JSON order events of 1,000 bytes, with random ids, amounts, a signature and a note. The sequence
+ * is deterministic, so a reader can verify content and ordering. Confined to one thread.
  */
 final class EventSequence {
     static final int BYTES = 1000;
 
     private static final String START = "{\"sequence\":\"";
     private static final int DIGITS = 12;
-    /** They repeat only after 16 MB, which is beyond the window of a block compressor. */
+    /** Event templates. They repeat only after 16 MB, which exceeds the window of a block compressor. */
     private static final byte[][] ORDERS =
             IntStream.range(0, 1 << 14).mapToObj(EventSequence::order).toArray(byte[][]::new);
 
     private final byte[] expected = new byte[BYTES];
-    private long number;
+    private long nextSequence;
 
     private static byte[] order(int seed) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -63,8 +63,8 @@ final class EventSequence {
     }
 
     private byte[] fill(byte[] event) {
-        System.arraycopy(ORDERS[(int) (number % ORDERS.length)], 0, event, 0, BYTES);
-        long rest = number++;
+        System.arraycopy(ORDERS[(int) (nextSequence % ORDERS.length)], 0, event, 0, BYTES);
+        long rest = nextSequence++;
         for (int at = START.length() + DIGITS - 1; rest > 0; at--, rest /= 10) {
             event[at] = (byte) ('0' + rest % 10);
         }
@@ -72,9 +72,9 @@ final class EventSequence {
     }
 
     /** Fails unless this is the next event. */
-    void require(byte[] bytes, int from, int length) {
+    void verifyNext(byte[] bytes, int from, int length) {
         if (!Arrays.equals(fill(expected), 0, BYTES, bytes, from, from + length)) {
-            throw new MeasurementException("event " + (number - 1) + " differs from the one that was appended");
+            throw new MeasurementException("event " + (nextSequence - 1) + " differs from the one that was appended");
         }
     }
 }

@@ -8,20 +8,20 @@ import java.io.IOException;
  * publisher once, and fails at an event that is not the next one. Thread-safe, no state.
  */
 public final class EventSequenceClients {
-    /** A topic with one partition. It has no consumer. */
+    /** Publishes to a topic with one partition. Consuming is not supported. */
     public static final BrokerBenchClient KAFKA = new Kafka();
 
-    /** A stream with file storage. The consumer is an ordered one, to which the server pushes the messages. */
+    /** Uses a stream with file storage and an ordered push consumer. */
     public static final BrokerBenchClient JETSTREAM = new JetStream();
 
     private EventSequenceClients() {}
 
-    /** A room that keeps all events, and so many bytes of them in memory. */
+    /** Returns a client for a room that retains all events and holds {@code memoryBytes} of them in memory. */
     public static BrokerBenchClient sealedRoom(long memoryBytes) {
         return new Room("MEMORYBYTES", memoryBytes);
     }
 
-    /** A room without history, whose retention keeps so many bytes. */
+    /** Returns a client for a room without history, with a retention limit of {@code bytes}. */
     public static BrokerBenchClient trimmedRoom(long bytes) {
         return new Room("MAXBYTES", bytes);
     }
@@ -34,54 +34,54 @@ public final class EventSequenceClients {
 
         @Override
         public BenchPublisher publisher(int port, String room) throws IOException {
-            BenchRespClient link = new BenchRespClient(port);
+            BenchRespClient connection = new BenchRespClient(port);
             EventSequence events = new EventSequence();
-            return BenchPublisher.over(link, count -> {
+            return BenchPublisher.over(connection, count -> {
                 for (int i = 0; i < count; i++) {
-                    RespStreamBenchClient.append(link.request(), room, events.next());
+                    RespStreamBenchClient.append(connection.request(), room, events.next());
                 }
-                link.send();
+                connection.send();
                 for (int i = 0; i < count; i++) {
-                    link.skip();
+                    connection.skipReply();
                 }
             });
         }
 
         @Override
-        public BenchConsumer taker(int port, String room, int batch) throws IOException {
+        public BenchConsumer consumer(int port, String room, int batch) throws IOException {
             return new RespStreamBenchClient.RangeReader(
-                    new BenchRespClient(port), room, batch, new EventSequence()::require);
+                    new BenchRespClient(port), room, batch, new EventSequence()::verifyNext);
         }
 
         @Override
-        public long held(int port, String room) throws IOException {
-            return BenchRespClient.ask(port, "XLEN", room);
+        public long messageCount(int port, String room) throws IOException {
+            return BenchRespClient.queryLong(port, "XLEN", room);
         }
     }
 
     private static final class Kafka implements BrokerBenchClient {
-        private final KafkaBenchClient plain = new KafkaBenchClient();
+        private final KafkaBenchClient delegate = new KafkaBenchClient();
 
         @Override
         public void create(int port, String topic) throws IOException {
-            plain.create(port, topic);
+            delegate.create(port, topic);
         }
 
         @Override
         public BenchPublisher publisher(int port, String topic) throws IOException {
-            KafkaConnection link = new KafkaConnection(port, topic);
+            KafkaConnection connection = new KafkaConnection(port, topic);
             EventSequence events = new EventSequence();
-            return BenchPublisher.over(link, count -> link.produce(count, events::next));
+            return BenchPublisher.over(connection, count -> connection.produce(count, events::next));
         }
 
         @Override
-        public BenchConsumer taker(int port, String topic, int batch) {
+        public BenchConsumer consumer(int port, String topic, int batch) {
             throw new UnsupportedOperationException("no row reads this sequence from Kafka");
         }
 
         @Override
-        public long held(int port, String topic) throws IOException {
-            return plain.held(port, topic);
+        public long messageCount(int port, String topic) throws IOException {
+            return delegate.messageCount(port, topic);
         }
     }
 
@@ -97,13 +97,13 @@ public final class EventSequenceClients {
         }
 
         @Override
-        public BenchConsumer taker(int port, String name, int batch) throws IOException, InterruptedException {
-            return JetStreamClient.orderedConsumer(port, name, batch, new EventSequence()::require);
+        public BenchConsumer consumer(int port, String name, int batch) throws IOException, InterruptedException {
+            return JetStreamClient.orderedConsumer(port, name, batch, new EventSequence()::verifyNext);
         }
 
         @Override
-        public long held(int port, String name) throws IOException, InterruptedException {
-            return JetStreamClient.STREAM.held(port, name);
+        public long messageCount(int port, String name) throws IOException, InterruptedException {
+            return JetStreamClient.STREAM.messageCount(port, name);
         }
     }
 }

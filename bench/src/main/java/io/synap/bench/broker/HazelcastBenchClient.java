@@ -32,23 +32,23 @@ final class HazelcastBenchClient extends KvBenchConnection {
     private final List<HazelcastMemberConnection> members = new ArrayList<>();
     /** For each partition, the index of its owner. */
     private final int[] owners;
-    /** For each member, the number of replies that it owes. */
+    /** The number of outstanding replies per member. */
     private final int[] pending;
 
     HazelcastBenchClient(int port) throws IOException {
         try {
-            int[] ownerPorts = add(port);
+            int[] ownerPorts = connectMember(port);
             if (ownerPorts[0] == 0) {
                 // The first request makes the cluster assign its partitions.
                 var _ = size();
                 members.removeLast().close();
-                ownerPorts = add(port);
+                ownerPorts = connectMember(port);
             }
             List<Integer> ports = new ArrayList<>(List.of(port));
             for (int other : ownerPorts) {
                 if (!ports.contains(other)) {
                     ports.add(other);
-                    var _ = add(other);
+                    var _ = connectMember(other);
                 }
             }
             owners = Arrays.stream(ownerPorts).map(ports::indexOf).toArray();
@@ -59,7 +59,7 @@ final class HazelcastBenchClient extends KvBenchConnection {
         }
     }
 
-    private int[] add(int port) throws IOException {
+    private int[] connectMember(int port) throws IOException {
         members.add(new HazelcastMemberConnection(port));
         return members.getLast().authenticate(client);
     }
@@ -76,7 +76,7 @@ final class HazelcastBenchClient extends KvBenchConnection {
 
     private void exchange(int type, long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            request(type, i, keys[i]);
+            writeRequest(type, i, keys[i]);
         }
         for (int i = 0; i < pending.length; i++) {
             if (pending[i] > 0) {
@@ -85,13 +85,13 @@ final class HazelcastBenchClient extends KvBenchConnection {
         }
         for (int i = 0; i < pending.length; i++) {
             for (HazelcastMemberConnection member = members.get(i); pending[i] > 0; pending[i]--) {
-                int fixed = member.reply();
+                int fixed = member.readReplyHeader();
                 BufferedConnection.skip(member.take(fixed), fixed);
                 if (type == GET) {
-                    int length = member.next();
+                    int length = member.readFrameHeader();
                     ByteBuffer in = member.take(length);
                     requireValue(
-                            keys[member.id()],
+                            keys[member.correlationId()],
                             in.array(),
                             in.arrayOffset() + in.position() + ARRAY_HEAD_BYTES,
                             length - ARRAY_HEAD_BYTES);
@@ -101,7 +101,7 @@ final class HazelcastBenchClient extends KvBenchConnection {
         }
     }
 
-    private void request(int type, int id, long key) {
+    private void writeRequest(int type, int id, long key) {
         byte[] name = requests.keyBytes(key);
         int partition = partition(name, owners.length);
         HazelcastMemberConnection owner = members.get(owners[partition]);
@@ -113,14 +113,14 @@ final class HazelcastBenchClient extends KvBenchConnection {
             out.putLong(DEFAULT_TTL);
         }
         owner.frame(MAP.length, 0).put(MAP);
-        array(owner, name, type == SET ? 0 : HazelcastMemberConnection.LAST);
+        writeByteArray(owner, name, type == SET ? 0 : HazelcastMemberConnection.LAST);
         if (type == SET) {
-            array(owner, requests.valueBytes(key), HazelcastMemberConnection.LAST);
+            writeByteArray(owner, requests.valueBytes(key), HazelcastMemberConnection.LAST);
         }
     }
 
     /** Frames are little-endian, but serialized objects are big-endian. */
-    private static void array(HazelcastMemberConnection to, byte[] array, int flags) {
+    private static void writeByteArray(HazelcastMemberConnection to, byte[] array, int flags) {
         to.frame(ARRAY_HEAD_BYTES + array.length, flags)
                 .putInt(0)
                 .putInt(Integer.reverseBytes(BYTE_ARRAY))
@@ -128,7 +128,10 @@ final class HazelcastBenchClient extends KvBenchConnection {
                 .put(array);
     }
 
-    /** By MurmurHash3 (x86, 32 bits) of the key's length and its {@link LoadRequestEncoder#KEY_BYTES} bytes. */
+    /**
+     * Computes the partition from the MurmurHash3 (x86, 32 bits) of the key's length and its
+     * {@link LoadRequestEncoder#KEY_BYTES} bytes.
+     */
     static int partition(byte[] key, int partitions) {
         ByteBuffer blocks = ByteBuffer.wrap(key).order(ByteOrder.LITTLE_ENDIAN);
         int hash = mix(HASH_SEED, Integer.reverseBytes(key.length));
@@ -153,7 +156,7 @@ final class HazelcastBenchClient extends KvBenchConnection {
         var _ = member.begin(SIZE, 0, HazelcastMemberConnection.NO_PARTITION, 0);
         member.frame(MAP.length, HazelcastMemberConnection.LAST).put(MAP);
         member.send();
-        return member.take(member.reply()).getInt();
+        return member.take(member.readReplyHeader()).getInt();
     }
 
     @Override

@@ -23,20 +23,20 @@ final class HazelcastMemberConnection implements AutoCloseable {
     static final int NO_PARTITION = -1;
 
     private static final int UNFRAGMENTED = 3 << 14;
-    private static final int OPENS = 1 << 12;
-    private static final int CLOSES = 1 << 11;
+    private static final int BEGIN_STRUCTURE = 1 << 12;
+    private static final int END_STRUCTURE = 1 << 11;
     private static final int NULL = 1 << 10;
-    private static final int HEAD_BYTES = 6;
-    /** The type, the id, and the partition. */
+    private static final int FRAME_HEADER_BYTES = 6;
+    /** The size of a request header: message type, correlation id and partition. */
     private static final int REQUEST_BYTES = 16;
-    /** The type, the id, and the number of backups. */
+    /** The size of a reply header: message type, correlation id and backup count. */
     private static final int REPLY_BYTES = 13;
 
     private static final int ERROR = 0;
     private static final int AUTHENTICATE = 0x000100;
     private static final int UUID_BYTES = 17;
     private static final int PARTITION_COUNT_AT = 19;
-    // The places of the fields in the reply to AUTHENTICATE.
+    // Field indexes in the reply to AUTHENTICATE.
     private static final int MEMBERS = 4;
     private static final int PARTITIONS = 5;
     private static final int OWNERS = 6;
@@ -44,33 +44,33 @@ final class HazelcastMemberConnection implements AutoCloseable {
     /** A frame, or the frames between one that opens a structure and one that closes it. */
     private record Field(ByteBuffer bytes, List<Field> fields) {}
 
-    private final BufferedConnection link;
+    private final BufferedConnection connection;
     private int flags;
     private int id;
 
     HazelcastMemberConnection(int port) throws IOException {
-        link = new BufferedConnection(LoopbackSockets.socket(port), ByteOrder.LITTLE_ENDIAN);
+        connection = new BufferedConnection(LoopbackSockets.socket(port), ByteOrder.LITTLE_ENDIAN);
     }
 
     /** Logs in, and returns the port of each partition's owner; 0 for a partition that has none yet. */
     int[] authenticate(UUID client) throws IOException {
-        link.out().put(BenchRespClient.ascii("CP2"));
+        connection.out().put(BenchRespClient.ascii("CP2"));
         // A UUID that is not null, version 1 of serialization, routing to all members, no routing to CP leaders.
         begin(AUTHENTICATE, 0, NO_PARTITION, UUID_BYTES + 3)
                 .put((byte) 0)
                 .putLong(client.getMostSignificantBits())
                 .putLong(client.getLeastSignificantBits())
                 .put(new byte[] {1, 1, 0});
-        text("dev");
+        writeString("dev");
         frame(0, NULL);
         frame(0, NULL);
-        text("JVM");
-        text("5.7.0");
-        text("synap-bench");
-        frame(0, OPENS);
-        frame(0, CLOSES | LAST);
+        writeString("JVM");
+        writeString("5.7.0");
+        writeString("synap-bench");
+        frame(0, BEGIN_STRUCTURE);
+        frame(0, END_STRUCTURE | LAST);
         send();
-        ByteBuffer fixed = copy(reply());
+        ByteBuffer fixed = copy(readReplyHeader());
         if (fixed.get(0) != 0) {
             throw new MeasurementException("Hazelcast refused the client with status " + fixed.get(0));
         }
@@ -106,27 +106,27 @@ final class HazelcastMemberConnection implements AutoCloseable {
 
     /** Starts a frame; the caller writes its content. */
     ByteBuffer frame(int length, int flags) {
-        return link.out().putInt(HEAD_BYTES + length).putShort((short) flags);
+        return connection.out().putInt(FRAME_HEADER_BYTES + length).putShort((short) flags);
     }
 
-    private void text(String text) {
+    private void writeString(String text) {
         frame(text.length(), 0).put(BenchRespClient.ascii(text));
     }
 
     void send() throws IOException {
-        link.send();
+        connection.send();
     }
 
     /** Reads the first frame of the next reply, and returns the length of its fields, which {@link #take} reads. */
-    int reply() throws IOException {
-        int length = next();
+    int readReplyHeader() throws IOException {
+        int length = readFrameHeader();
         ByteBuffer in = take(REPLY_BYTES);
         int type = in.getInt();
         id = (int) in.getLong();
         BufferedConnection.skip(in, 1);
         if (type == ERROR) {
-            link.take(length - REPLY_BYTES);
-            // The first of a list of causes: its code, its class, its message.
+            connection.take(length - REPLY_BYTES);
+            // Reports the first cause in the list. Its fields are error code, class name and message.
             List<Field> cause = fields().getFirst().fields().getFirst().fields();
             throw new MeasurementException("Hazelcast answered %s: %s"
                     .formatted(
@@ -136,22 +136,22 @@ final class HazelcastMemberConnection implements AutoCloseable {
         return length - REPLY_BYTES;
     }
 
-    /** The id of the request that the last reply belongs to. Replies come in any order. */
-    int id() {
+    /** The correlation id of the last reply. Replies can arrive out of order. */
+    int correlationId() {
         return id;
     }
 
     /** Reads the head of the next frame, and returns the length of its content; 0 for null. */
-    int next() throws IOException {
-        ByteBuffer in = link.need(HEAD_BYTES);
-        int length = in.getInt() - HEAD_BYTES;
+    int readFrameHeader() throws IOException {
+        ByteBuffer in = connection.ensureReadable(FRAME_HEADER_BYTES);
+        int length = in.getInt() - FRAME_HEADER_BYTES;
         flags = in.getShort();
         return length;
     }
 
     /** A buffer with this many bytes of the frame; the caller must read all of them. */
     ByteBuffer take(int length) throws IOException {
-        return link.need(length);
+        return connection.ensureReadable(length);
     }
 
     private ByteBuffer copy(int length) throws IOException {
@@ -164,17 +164,17 @@ final class HazelcastMemberConnection implements AutoCloseable {
     private List<Field> fields() throws IOException {
         List<Field> fields = new ArrayList<>();
         while ((flags & LAST) == 0) {
-            ByteBuffer bytes = copy(next());
-            if ((flags & CLOSES) != 0) {
+            ByteBuffer bytes = copy(readFrameHeader());
+            if ((flags & END_STRUCTURE) != 0) {
                 break;
             }
-            fields.add(new Field(bytes, (flags & OPENS) != 0 ? fields() : List.of()));
+            fields.add(new Field(bytes, (flags & BEGIN_STRUCTURE) != 0 ? fields() : List.of()));
         }
         return fields;
     }
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

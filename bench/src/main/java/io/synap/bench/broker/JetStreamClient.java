@@ -59,7 +59,7 @@ public enum JetStreamClient implements BrokerBenchClient {
     }
 
     @Override
-    public long held(int port, String name) throws IOException, InterruptedException {
+    public long messageCount(int port, String name) throws IOException, InterruptedException {
         Connection connection = connect(port);
         try {
             return connection
@@ -101,13 +101,13 @@ public enum JetStreamClient implements BrokerBenchClient {
     }
     /** A batch is one fetch. */
     @Override
-    public BenchConsumer taker(int port, String name, int batch) throws IOException, InterruptedException {
+    public BenchConsumer consumer(int port, String name, int batch) throws IOException, InterruptedException {
         Connection connection = connect(port);
         AtomicReference<JetStreamSubscription> subscription = new AtomicReference<>(subscribe(connection, name));
         return BenchConsumer.over(() -> close(connection), () -> {
             List<Message> messages = subscription.get().fetch(batch, WAIT);
             for (Message message : messages) {
-                BenchmarkPayload.require(message.getData());
+                BenchmarkPayload.verify(message.getData());
                 if (this == QUEUE) {
                     message.ack();
                 }
@@ -135,7 +135,7 @@ public enum JetStreamClient implements BrokerBenchClient {
                     if (message == null) {
                         return taken;
                     }
-                    check.require(message.getData(), 0, message.getData().length);
+                    check.verify(message.getData(), 0, message.getData().length);
                 }
                 return batch;
             });
@@ -171,7 +171,7 @@ public enum JetStreamClient implements BrokerBenchClient {
                             JetStreamSubscription subscription,
                             String id,
                             FlowControlSource source) {
-                        // That is no error, and it happens every few megabytes.
+                        // Flow control is routine (every few megabytes), so it is not logged.
                     }
                 })
                 .build());

@@ -3,33 +3,33 @@ package io.synap.bench.broker;
 import java.io.IOException;
 
 /**
- * Kafka as an event stream: a topic with one partition, because a room has one order. What is published together is
- * one record batch, with {@code acks=all}. Readers belong to no group. Thread-safe, no state.
+ * Uses Kafka as an event stream. The topic has one partition, because a room is totally ordered. Each publish call
+ * sends one record batch with {@code acks=all}. Readers use no consumer group. Thread-safe, no state.
  */
 public final class KafkaBenchClient implements BrokerBenchClient {
     @Override
     public void create(int port, String room) throws IOException {
-        try (KafkaConnection link = new KafkaConnection(port, room)) {
-            link.create();
+        try (KafkaConnection connection = new KafkaConnection(port, room)) {
+            connection.create();
         }
     }
 
     @Override
     public BenchPublisher publisher(int port, String room) throws IOException {
-        KafkaConnection link = new KafkaConnection(port, room);
-        return BenchPublisher.over(link, link::produce);
+        KafkaConnection connection = new KafkaConnection(port, room);
+        return BenchPublisher.over(connection, connection::produce);
     }
 
     @Override
-    public BenchConsumer taker(int port, String room, int batch) throws IOException {
-        KafkaConnection link = new KafkaConnection(port, room);
-        return BenchConsumer.over(link, () -> link.fetch(batch));
+    public BenchConsumer consumer(int port, String room, int batch) throws IOException {
+        KafkaConnection connection = new KafkaConnection(port, room);
+        return BenchConsumer.over(connection, () -> connection.fetch(batch));
     }
 
     @Override
-    public long held(int port, String room) throws IOException {
-        try (KafkaConnection link = new KafkaConnection(port, room)) {
-            return link.end();
+    public long messageCount(int port, String room) throws IOException {
+        try (KafkaConnection connection = new KafkaConnection(port, room)) {
+            return connection.endOffset();
         }
     }
 }

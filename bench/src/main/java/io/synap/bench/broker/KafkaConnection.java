@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  * tagged fields, and record batches of format 2 without compression. Confined to one thread.
  */
 final class KafkaConnection implements Closeable {
-    /** The key of a request, and the version used. */
+    /** The API key and version of each request type. */
     private enum Api {
         PRODUCE(0, 3),
         FETCH(1, 4),
@@ -36,63 +36,66 @@ final class KafkaConnection implements Closeable {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final short NULL = -1;
-    private static final short ALL_REPLICAS = -1;
-    private static final int CONSUMER = -1;
+    private static final short ACKS_ALL = -1;
+    private static final int CONSUMER_REPLICA_ID = -1;
     private static final long LATEST = -1;
     private static final short UNKNOWN_PARTITION = 3;
     private static final short NOT_LEADER = 6;
 
-    // Places in a record batch.
+    // Byte offsets in a record batch header.
     private static final int LENGTH_AT = 8;
-    private static final int COUNTED_FROM = 12;
+    private static final int LOG_OVERHEAD_BYTES = 12;
     private static final int CHECKSUM_AT = 17;
-    private static final int CHECKED_FROM = 21;
+    private static final int CHECKSUM_RANGE_START = 21;
     private static final int COUNT_AT = 57;
     private static final int BATCH_HEAD_BYTES = 61;
-    /** A record without its offset delta: attributes, time, no key, the value with its length, no headers. */
+    /**
+     * The size of a record without its offset delta: attributes, timestamp delta, null key, length-prefixed value and
+     * header count.
+     */
     private static final int RECORD_BYTES = 3 + 2 + BenchmarkPayload.BYTES + 1;
-    /** The same with its own length and the largest offset delta of a batch. */
+    /** The maximum record size, including the length prefix and the largest offset delta. */
     private static final int RECORD_BYTES_MAX = 2 + RECORD_BYTES + 2;
 
-    private final BufferedConnection link;
+    private final BufferedConnection connection;
     private final byte[] topic;
     private final byte[] payload = BenchmarkPayload.copy();
     private final CRC32C checksum = new CRC32C();
     private long next;
 
     KafkaConnection(int port, String topic) throws IOException {
-        this.link = new BufferedConnection(port);
+        this.connection = new BufferedConnection(port);
         this.topic = BenchRespClient.ascii(topic);
     }
 
     /** Creates the topic with one partition and one replica, and waits until the broker leads it. */
     void create() throws IOException {
-        // No assignments and no settings; not only a validation.
+        // No replica assignments, no topic configs, and validate_only is false.
         topic(begin(Api.CREATE_TOPICS)).putInt(1).putShort((short) 1).putInt(0).putInt(0);
-        link.out().putInt((int) TIMEOUT.toMillis()).put((byte) 0);
+        connection.out().putInt((int) TIMEOUT.toMillis()).put((byte) 0);
         ByteBuffer reply = call();
         BufferedConnection.skip(reply, 2 * Integer.BYTES + Short.BYTES + topic.length);
         requireSuccess(reply.getShort(), Api.CREATE_TOPICS);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        short error = askForEnd().getShort();
+        short error = requestEndOffset().getShort();
         while ((error == UNKNOWN_PARTITION || error == NOT_LEADER) && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(RETRY_NANOS);
-            error = askForEnd().getShort();
+            error = requestEndOffset().getShort();
         }
         requireSuccess(error, Api.LIST_OFFSETS);
     }
 
     /** The offset that the next record gets. */
-    long end() throws IOException {
-        ByteBuffer reply = askForEnd();
+    long endOffset() throws IOException {
+        ByteBuffer reply = requestEndOffset();
         requireSuccess(reply.getShort(), Api.LIST_OFFSETS);
         BufferedConnection.skip(reply, Long.BYTES);
         return reply.getLong();
     }
 
-    private ByteBuffer askForEnd() throws IOException {
-        partition(begin(Api.LIST_OFFSETS).putInt(CONSUMER)).putLong(LATEST);
-        return afterPartition(call());
+    private ByteBuffer requestEndOffset() throws IOException {
+        partition(begin(Api.LIST_OFFSETS).putInt(CONSUMER_REPLICA_ID)).putLong(LATEST);
+        return skipPartitionHeader(call());
     }
 
     /** Appends one batch, and waits for its acknowledgement. */
@@ -100,10 +103,14 @@ final class KafkaConnection implements Closeable {
         produce(count, () -> payload);
     }
 
-    /** @param values each has 64 to 8,191 bytes */
+    /**
+     * Appends one batch of supplied values, and waits for its acknowledgement.
+     *
+     * @param values supplies values of 64 to 8,191 bytes
+     */
     void produce(int count, Supplier<byte[]> values) throws IOException {
         ByteBuffer out =
-                begin(Api.PRODUCE).putShort(NULL).putShort(ALL_REPLICAS).putInt((int) TIMEOUT.toMillis());
+                begin(Api.PRODUCE).putShort(NULL).putShort(ACKS_ALL).putInt((int) TIMEOUT.toMillis());
         int start = partition(out).putInt(0).position();
         long now = System.currentTimeMillis();
         // The base offset, the length, the leader's epoch, the format, the checksum, the attributes.
@@ -127,21 +134,21 @@ final class KafkaConnection implements Closeable {
         }
         int length = out.position() - start;
         checksum.reset();
-        checksum.update(out.slice(start + CHECKED_FROM, length - CHECKED_FROM));
-        out.putInt(start - Integer.BYTES, length).putInt(start + LENGTH_AT, length - COUNTED_FROM);
+        checksum.update(out.slice(start + CHECKSUM_RANGE_START, length - CHECKSUM_RANGE_START));
+        out.putInt(start - Integer.BYTES, length).putInt(start + LENGTH_AT, length - LOG_OVERHEAD_BYTES);
         out.putInt(start + CHECKSUM_AT, (int) checksum.getValue());
-        requireSuccess(afterPartition(call()).getShort(), Api.PRODUCE);
+        requireSuccess(skipPartitionHeader(call()).getShort(), Api.PRODUCE);
     }
 
     /**
-     * Reads the next records, and starts again after the last one. The broker returns whole batches: as many as have
-     * this number of records together, but at least one.
+     * Fetches the next records, and wraps to offset 0 at the end of the log. The broker returns whole batches: up to
+     * about {@code count} records, but at least one batch.
      */
     int fetch(int count) throws IOException {
         int bytesMax = BATCH_HEAD_BYTES + count * RECORD_BYTES_MAX;
         // No wait, no minimum, and the isolation level "read uncommitted".
         ByteBuffer out = begin(Api.FETCH)
-                .putInt(CONSUMER)
+                .putInt(CONSUMER_REPLICA_ID)
                 .putInt(0)
                 .putInt(0)
                 .putInt(bytesMax)
@@ -149,44 +156,44 @@ final class KafkaConnection implements Closeable {
         partition(out).putLong(next).putInt(bytesMax);
         ByteBuffer reply = call();
         BufferedConnection.skip(reply, Integer.BYTES);
-        requireSuccess(afterPartition(reply).getShort(), Api.FETCH);
+        requireSuccess(skipPartitionHeader(reply).getShort(), Api.FETCH);
         long end = reply.getLong();
         // The last stable offset, no aborted transactions, and the length of the rest.
         BufferedConnection.skip(reply, Long.BYTES + 2 * Integer.BYTES);
         int read = 0;
         // The last batch may be cut off.
         while (reply.remaining() >= BATCH_HEAD_BYTES
-                && reply.remaining() >= COUNTED_FROM + reply.getInt(reply.position() + LENGTH_AT)) {
-            read += batch(reply);
+                && reply.remaining() >= LOG_OVERHEAD_BYTES + reply.getInt(reply.position() + LENGTH_AT)) {
+            read += readBatch(reply);
         }
         next = next < end ? next : 0;
         return read;
     }
 
-    private int batch(ByteBuffer in) {
+    private int readBatch(ByteBuffer in) {
         if (in.getLong(in.position()) != next) {
             throw new MeasurementException("Kafka returned offset " + in.getLong(in.position()) + " for " + next);
         }
         int count = in.getInt(in.position() + COUNT_AT);
         BufferedConnection.skip(in, BATCH_HEAD_BYTES);
         for (int i = 0; i < count; i++) {
-            int end = varint(in) + in.position();
+            int end = readVarint(in) + in.position();
             BufferedConnection.skip(in, 1);
-            // The time, the offset delta, and the length of no key.
+            // Skips the timestamp delta, the offset delta and the length of the null key.
             for (int field = 0; field < 3; field++) {
-                var _ = varint(in);
+                var _ = readVarint(in);
             }
-            int length = varint(in);
-            BenchmarkPayload.require(in.array(), in.arrayOffset() + in.position(), length);
+            int length = readVarint(in);
+            BenchmarkPayload.verify(in.array(), in.arrayOffset() + in.position(), length);
             in.position(end);
         }
         next += count;
         return count;
     }
 
-    /** Writes the header: the length, the request, the correlation id, and no client id. */
+    /** Writes the request header: length, API key and version, correlation id and a null client id. */
     private ByteBuffer begin(Api api) {
-        return link.out()
+        return connection.out()
                 .putInt(0)
                 .putShort(api.key)
                 .putShort(api.version)
@@ -203,18 +210,18 @@ final class KafkaConnection implements Closeable {
         return topic(out).putInt(1).putInt(0);
     }
 
-    /** Skips what {@link #partition} writes, which replies repeat. */
-    private ByteBuffer afterPartition(ByteBuffer reply) {
+    /** Skips the topic and partition fields (see {@link #partition}) that a reply echoes. */
+    private ByteBuffer skipPartitionHeader(ByteBuffer reply) {
         BufferedConnection.skip(reply, 3 * Integer.BYTES + Short.BYTES + topic.length);
         return reply;
     }
 
     /** Sends the request, and returns the reply after its correlation id. */
     private ByteBuffer call() throws IOException {
-        link.out().putInt(0, link.out().position() - Integer.BYTES);
-        link.send();
-        int length = link.need(Integer.BYTES).getInt();
-        ByteBuffer in = link.need(length);
+        connection.out().putInt(0, connection.out().position() - Integer.BYTES);
+        connection.send();
+        int length = connection.ensureReadable(Integer.BYTES).getInt();
+        ByteBuffer in = connection.ensureReadable(length);
         ByteBuffer reply = in.slice(in.position(), length).position(Integer.BYTES);
         BufferedConnection.skip(in, length);
         return reply;
@@ -234,7 +241,7 @@ final class KafkaConnection implements Closeable {
         out.put((byte) rest);
     }
 
-    private static int varint(ByteBuffer in) {
+    private static int readVarint(ByteBuffer in) {
         int value = 0;
         byte next = -1;
         for (int shift = 0; next < 0; shift += 7) {
@@ -246,6 +253,6 @@ final class KafkaConnection implements Closeable {
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

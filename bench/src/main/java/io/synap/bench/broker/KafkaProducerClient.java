@@ -24,10 +24,10 @@ public final class KafkaProducerClient implements BrokerBenchClient {
     private static final String PACKAGE = "org.apache.kafka.clients.producer.";
     private static final String SERIALIZER = "org.apache.kafka.common.serialization.ByteArraySerializer";
 
-    private final KafkaBenchClient plain = new KafkaBenchClient();
+    private final KafkaBenchClient delegate = new KafkaBenchClient();
     private final BenchServerProvider broker;
 
-    /** One for all rounds, so that they run compiled code. */
+    /** Shared by all rounds, so that later rounds run JIT-compiled code. */
     private @Nullable ClassLoader loader;
 
     public KafkaProducerClient(BenchServerProvider broker) {
@@ -36,23 +36,23 @@ public final class KafkaProducerClient implements BrokerBenchClient {
 
     @Override
     public void create(int port, String topic) throws IOException {
-        plain.create(port, topic);
+        delegate.create(port, topic);
     }
 
     @Override
-    public BenchConsumer taker(int port, String topic, int batch) throws IOException {
-        return plain.taker(port, topic, batch);
+    public BenchConsumer consumer(int port, String topic, int batch) throws IOException {
+        return delegate.consumer(port, topic, batch);
     }
 
     @Override
-    public long held(int port, String topic) throws IOException {
-        return plain.held(port, topic);
+    public long messageCount(int port, String topic) throws IOException {
+        return delegate.messageCount(port, topic);
     }
 
     @Override
     public BenchPublisher publisher(int port, String topic) throws IOException {
         Thread thread = Thread.currentThread();
-        ClassLoader before = thread.getContextClassLoader();
+        ClassLoader previousLoader = thread.getContextClassLoader();
         // Kafka resolves the class names in its settings with this loader.
         thread.setContextClassLoader(loader());
         try {
@@ -61,7 +61,7 @@ public final class KafkaProducerClient implements BrokerBenchClient {
             throw new MeasurementException(
                     "KafkaProducer does not start: " + Objects.requireNonNullElse(e.getCause(), e), e);
         } finally {
-            thread.setContextClassLoader(before);
+            thread.setContextClassLoader(previousLoader);
         }
     }
 

@@ -3,9 +3,12 @@ package io.synap.bench.broker;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Keys as messages: a publisher sets new keys, one at a time, and there is no consumer. Thread-safe. */
+/**
+ * Adapts a key-value store to the broker benchmarks: each published message sets one new key. Consuming is not
+ * supported. Thread-safe.
+ */
 public final class KeyWriteBenchClient implements BrokerBenchClient {
-    private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong nextKey = new AtomicLong();
     private final KvBenchConnection.Protocol protocol;
 
     public KeyWriteBenchClient(KvBenchConnection.Protocol protocol) {
@@ -14,23 +17,23 @@ public final class KeyWriteBenchClient implements BrokerBenchClient {
 
     @Override
     public BenchPublisher publisher(int port, String name) throws IOException {
-        KvBenchConnection link = protocol.connect(port);
-        return BenchPublisher.over(link, count -> {
+        KvBenchConnection connection = protocol.connect(port);
+        return BenchPublisher.over(connection, count -> {
             for (int i = 0; i < count; i++) {
-                link.set(new long[] {keys.getAndIncrement()}, 1);
+                connection.set(new long[] {nextKey.getAndIncrement()}, 1);
             }
         });
     }
 
     @Override
-    public long held(int port, String name) throws IOException {
-        try (KvBenchConnection link = protocol.connect(port)) {
-            return link.size();
+    public long messageCount(int port, String name) throws IOException {
+        try (KvBenchConnection connection = protocol.connect(port)) {
+            return connection.size();
         }
     }
 
     @Override
-    public BenchConsumer taker(int port, String name, int batch) {
+    public BenchConsumer consumer(int port, String name, int batch) {
         throw new UnsupportedOperationException("keys are only written");
     }
 }

@@ -20,19 +20,19 @@ final class MemcachedConnection extends KvBenchConnection {
     private static final byte[] END = BenchRespClient.ascii("END\r\n");
     private static final byte[] LINE_END = BenchRespClient.ascii("\r\n");
 
-    private final BufferedConnection link;
+    private final BufferedConnection connection;
 
     MemcachedConnection(int port) throws IOException {
-        link = new BufferedConnection(port);
+        connection = new BufferedConnection(port);
     }
 
     @Override
     public void set(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            link.out().put(SET).put(requests.keyBytes(keys[i])).put(SET_END);
-            link.out().put(requests.valueBytes(keys[i])).put(LINE_END);
+            connection.out().put(SET).put(requests.keyBytes(keys[i])).put(SET_END);
+            connection.out().put(requests.valueBytes(keys[i])).put(LINE_END);
         }
-        link.send();
+        connection.send();
         for (int i = 0; i < count; i++) {
             expect(STORED);
         }
@@ -40,17 +40,17 @@ final class MemcachedConnection extends KvBenchConnection {
 
     @Override
     public void get(long[] keys, int count) throws IOException {
-        link.out().put(GET);
+        connection.out().put(GET);
         for (int i = 0; i < count; i++) {
-            link.out().put((byte) ' ').put(requests.keyBytes(keys[i]));
+            connection.out().put((byte) ' ').put(requests.keyBytes(keys[i]));
         }
-        link.out().put(LINE_END);
-        link.send();
+        connection.out().put(LINE_END);
+        connection.send();
         for (int i = 0; i < count; i++) {
             // The reply leaves out a missing key.
-            boolean found = takes(VALUE) && takes(requests.keyBytes(keys[i])) && takes(VALUE_END);
+            boolean found = tryConsume(VALUE) && tryConsume(requests.keyBytes(keys[i])) && tryConsume(VALUE_END);
             int length = found ? LoadRequestEncoder.VALUE_BYTES : -1;
-            requireValue(keys[i], link.bytes(), found ? link.take(length) : 0, length);
+            requireValue(keys[i], connection.bytes(), found ? connection.take(length) : 0, length);
             expect(LINE_END);
         }
         expect(END);
@@ -58,10 +58,10 @@ final class MemcachedConnection extends KvBenchConnection {
 
     @Override
     public long size() throws IOException {
-        link.out().put(BenchRespClient.ascii("stats\r\n"));
-        link.send();
+        connection.out().put(BenchRespClient.ascii("stats\r\n"));
+        connection.send();
         long items = -1;
-        for (String line = link.line(); line.startsWith("STAT "); line = link.line()) {
+        for (String line = connection.readLine(); line.startsWith("STAT "); line = connection.readLine()) {
             if (line.startsWith(ITEMS)) {
                 items = Long.parseLong(line.substring(ITEMS.length()));
             }
@@ -70,18 +70,18 @@ final class MemcachedConnection extends KvBenchConnection {
     }
 
     private void expect(byte[] text) throws IOException {
-        if (!takes(text)) {
-            throw new MeasurementException("memcached answered " + link.line());
+        if (!tryConsume(text)) {
+            throw new MeasurementException("memcached answered " + connection.readLine());
         }
     }
 
     /** Reads the text if it comes next. The first byte is compared alone, because another reply may be shorter. */
-    private boolean takes(byte[] text) throws IOException {
-        ByteBuffer in = link.need(1);
+    private boolean tryConsume(byte[] text) throws IOException {
+        ByteBuffer in = connection.ensureReadable(1);
         if (in.get(in.position()) != text[0]) {
             return false;
         }
-        in = link.need(text.length);
+        in = connection.ensureReadable(text.length);
         int from = in.arrayOffset() + in.position();
         if (!Arrays.equals(in.array(), from, from + text.length, text, 0, text.length)) {
             return false;
@@ -92,6 +92,6 @@ final class MemcachedConnection extends KvBenchConnection {
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

@@ -21,50 +21,50 @@ public final class RedisListBenchClient implements BrokerBenchClient {
     public BenchPublisher publisher(int port, String queue) throws IOException {
         return new RespBenchPublisher(new BenchRespClient(port), (request, count) -> {
             byte[] payload = BenchmarkPayload.copy();
-            request.begin(2 + count).word("RPUSH").word(queue);
+            request.begin(2 + count).argument("RPUSH").argument(queue);
             for (int i = 0; i < count; i++) {
-                request.word(payload);
+                request.argument(payload);
             }
             return 1;
         });
     }
 
     @Override
-    public BenchConsumer taker(int port, String queue, int batch) throws IOException {
-        String own = queue + ":taken:" + receivers.incrementAndGet();
+    public BenchConsumer consumer(int port, String queue, int batch) throws IOException {
+        String processingList = queue + ":taken:" + receivers.incrementAndGet();
         BenchRespRequest moves = new BenchRespRequest();
         for (int i = 0; i < batch; i++) {
-            moves.command("LMOVE", queue, own, "LEFT", "RIGHT");
+            moves.command("LMOVE", queue, processingList, "LEFT", "RIGHT");
         }
-        BenchRespClient link = new BenchRespClient(port);
-        return BenchConsumer.over(link, () -> {
-            link.send(moves);
-            return acknowledge(link, own, batch);
+        BenchRespClient connection = new BenchRespClient(port);
+        return BenchConsumer.over(connection, () -> {
+            connection.send(moves);
+            return acknowledge(connection, processingList, batch);
         });
     }
 
     /** Reads the replies to a batch of LMOVE, and trims the moved messages. */
-    private static int acknowledge(BenchRespClient link, String own, int batch) throws IOException {
-        int taken = 0;
+    private static int acknowledge(BenchRespClient connection, String processingList, int batch) throws IOException {
+        int moved = 0;
         for (int i = 0; i < batch; i++) {
-            int length = link.bulk();
+            int length = connection.bulk();
             if (length >= 0) {
-                BenchmarkPayload.require(link.bytes(), link.bulkStart(), length);
-                taken++;
+                BenchmarkPayload.verify(connection.bytes(), connection.bulkStart(), length);
+                moved++;
             }
         }
-        if (taken == 0) {
+        if (moved == 0) {
             LockSupport.parkNanos(EMPTY_PAUSE_NANOS);
             return 0;
         }
-        link.request().command("LTRIM", own, Integer.toString(taken), "-1");
-        link.send();
-        link.skip();
-        return taken;
+        connection.request().command("LTRIM", processingList, Integer.toString(moved), "-1");
+        connection.send();
+        connection.skipReply();
+        return moved;
     }
 
     @Override
-    public long held(int port, String queue) throws IOException {
-        return BenchRespClient.ask(port, "LLEN", queue);
+    public long messageCount(int port, String queue) throws IOException {
+        return BenchRespClient.queryLong(port, "LLEN", queue);
     }
 }

@@ -12,14 +12,14 @@ final class RespBenchPublisher implements BenchPublisher {
         int encode(BenchRespRequest request, int count);
     }
 
-    private final BenchRespClient link;
+    private final BenchRespClient connection;
     private final Encoder encoder;
     private final BenchRespRequest prepared = new BenchRespRequest();
     private int preparedCount;
     private int replies;
 
-    RespBenchPublisher(BenchRespClient link, Encoder encoder) {
-        this.link = link;
+    RespBenchPublisher(BenchRespClient connection, Encoder encoder) {
+        this.connection = connection;
         this.encoder = encoder;
     }
 
@@ -30,14 +30,14 @@ final class RespBenchPublisher implements BenchPublisher {
             replies = encoder.encode(prepared, count);
             preparedCount = count;
         }
-        link.send(prepared);
+        connection.send(prepared);
         for (int i = 0; i < replies; i++) {
-            link.skip();
+            connection.skipReply();
         }
     }
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

@@ -8,42 +8,42 @@ final class RespKvBenchConnection extends KvBenchConnection {
     private static final byte[] SET = BenchRespClient.ascii("SET");
     private static final byte[] GET = BenchRespClient.ascii("GET");
 
-    private final BenchRespClient link;
+    private final BenchRespClient connection;
 
     RespKvBenchConnection(int port) throws IOException {
-        link = new BenchRespClient(port);
+        connection = new BenchRespClient(port);
     }
 
     @Override
     public void set(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            link.request().begin(3).word(SET).word(requests.keyBytes(keys[i])).word(requests.valueBytes(keys[i]));
+            connection.request().begin(3).argument(SET).argument(requests.keyBytes(keys[i])).argument(requests.valueBytes(keys[i]));
         }
-        link.send();
+        connection.send();
         for (int i = 0; i < count; i++) {
-            link.skip();
+            connection.skipReply();
         }
     }
 
     @Override
     public void get(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            link.request().begin(2).word(GET).word(requests.keyBytes(keys[i]));
+            connection.request().begin(2).argument(GET).argument(requests.keyBytes(keys[i]));
         }
-        link.send();
+        connection.send();
         for (int i = 0; i < count; i++) {
-            int length = link.bulk();
-            requireValue(keys[i], link.bytes(), link.bulkStart(), length);
+            int length = connection.bulk();
+            requireValue(keys[i], connection.bytes(), connection.bulkStart(), length);
         }
     }
 
     @Override
     public long size() throws IOException {
-        return link.number("DBSIZE");
+        return connection.number("DBSIZE");
     }
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

@@ -21,20 +21,20 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
     }
 
     static void append(BenchRespRequest request, String room, byte[] payload) {
-        request.begin(5).word("XADD").word(room).word("*").word(FIELD).word(payload);
+        request.begin(5).argument("XADD").argument(room).argument("*").argument(FIELD).argument(payload);
     }
 
     @Override
-    public BenchConsumer taker(int port, String room, int batch) throws IOException {
-        return new RangeReader(new BenchRespClient(port), room, batch, BenchmarkPayload::require);
+    public BenchConsumer consumer(int port, String room, int batch) throws IOException {
+        return new RangeReader(new BenchRespClient(port), room, batch, BenchmarkPayload::verify);
     }
 
     @Override
-    public long held(int port, String room) throws IOException {
-        return BenchRespClient.ask(port, "XLEN", room);
+    public long messageCount(int port, String room) throws IOException {
+        return BenchRespClient.queryLong(port, "XLEN", room);
     }
 
-    /** Confined to one thread. */
+    /** Pages through a stream with XRANGE, and starts over at its end. Confined to one thread. */
     static final class RangeReader implements BenchConsumer {
         private static final int ID_BYTES_MAX = 48;
         private static final byte[] XRANGE = BenchRespClient.ascii("XRANGE");
@@ -42,20 +42,20 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
         private static final byte[] FIRST = BenchRespClient.ascii("-");
         private static final byte[] END = BenchRespClient.ascii("+");
 
-        private final BenchRespClient link;
+        private final BenchRespClient connection;
         private final byte[] room;
         private final int batch;
         private final BenchmarkPayload.Check check;
         private final byte[] batchText;
-        /** "(" and the id of the last event received. */
+        /** The exclusive start of the next XRANGE: "(" followed by the id of the last event received. */
         private final byte[] after = new byte[ID_BYTES_MAX + 1];
 
         private int afterLength;
         private boolean atStart = true;
 
-        RangeReader(BenchRespClient link, String room, int batch, BenchmarkPayload.Check check) {
+        RangeReader(BenchRespClient connection, String room, int batch, BenchmarkPayload.Check check) {
             this.check = check;
-            this.link = link;
+            this.connection = connection;
             this.room = BenchRespClient.ascii(room);
             this.batch = batch;
             this.batchText = BenchRespClient.ascii(Integer.toString(batch));
@@ -64,34 +64,34 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
 
         @Override
         public int take() throws IOException {
-            link.request()
+            connection.request()
                     .begin(6)
-                    .word(XRANGE)
-                    .word(room)
-                    .word(atStart ? FIRST : after, 0, atStart ? FIRST.length : afterLength)
-                    .word(END)
-                    .word(COUNT)
-                    .word(batchText);
-            link.send();
-            int events = link.array();
+                    .argument(XRANGE)
+                    .argument(room)
+                    .argument(atStart ? FIRST : after, 0, atStart ? FIRST.length : afterLength)
+                    .argument(END)
+                    .argument(COUNT)
+                    .argument(batchText);
+            connection.send();
+            int events = connection.readArrayLength();
             for (int i = 0; i < events; i++) {
-                event();
+                readEvent();
             }
             atStart = events < batch;
             return Math.max(events, 0);
         }
 
-        /** [id, [field, value]]. */
-        private void event() throws IOException {
-            require(link.array() == 2);
-            int id = link.bulk();
-            require(id > 0 && id <= ID_BYTES_MAX);
-            System.arraycopy(link.bytes(), link.bulkStart(), after, 1, id);
-            afterLength = id + 1;
-            require(link.array() == 2);
-            require(link.bulk() == FIELD.length());
-            int length = link.bulk();
-            check.require(link.bytes(), link.bulkStart(), length);
+        /** Reads and verifies one entry of the form [id, [field, value]]. */
+        private void readEvent() throws IOException {
+            require(connection.readArrayLength() == 2);
+            int idLength = connection.bulk();
+            require(idLength > 0 && idLength <= ID_BYTES_MAX);
+            System.arraycopy(connection.bytes(), connection.bulkStart(), after, 1, idLength);
+            afterLength = idLength + 1;
+            require(connection.readArrayLength() == 2);
+            require(connection.bulk() == FIELD.length());
+            int length = connection.bulk();
+            check.verify(connection.bytes(), connection.bulkStart(), length);
         }
 
         private static void require(boolean asExpected) {
@@ -102,7 +102,7 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
 
         @Override
         public void close() throws IOException {
-            link.close();
+            connection.close();
         }
     }
 }

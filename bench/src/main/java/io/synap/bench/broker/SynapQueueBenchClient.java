@@ -10,7 +10,7 @@ import java.io.IOException;
  * Thread-safe, no state.
  */
 public final class SynapQueueBenchClient implements BrokerBenchClient {
-    /** More than a queue ever contains here, because a full queue would return an error. */
+    /** Exceeds the queue depth of every benchmark, because a full queue rejects publishes. */
     private static final String MAX_LENGTH = "1000000000";
 
     private static final String CONSUMER = "bench";
@@ -28,91 +28,91 @@ public final class SynapQueueBenchClient implements BrokerBenchClient {
     private static int encode(BenchRespRequest request, String queue, int count) {
         byte[] payload = BenchmarkPayload.copy();
         if (count == 1) {
-            request.begin(3).word("QPUBLISH").word(queue).word(payload);
+            request.begin(3).argument("QPUBLISH").argument(queue).argument(payload);
             return 1;
         }
-        request.begin(4 + count).word("QMPUBLISH").word(queue).word("COUNT").word(Integer.toString(count));
+        request.begin(4 + count).argument("QMPUBLISH").argument(queue).argument("COUNT").argument(Integer.toString(count));
         for (int i = 0; i < count; i++) {
-            request.word(payload);
+            request.argument(payload);
         }
         return 1;
     }
 
     @Override
-    public BenchConsumer taker(int port, String queue, int batch) throws IOException {
+    public BenchConsumer consumer(int port, String queue, int batch) throws IOException {
         return new Receiver(new BenchRespClient(port), queue, batch);
     }
 
     @Override
-    public long held(int port, String queue) throws IOException {
-        return BenchRespClient.ask(port, "QLEN", queue);
+    public long messageCount(int port, String queue) throws IOException {
+        return BenchRespClient.queryLong(port, "QLEN", queue);
     }
 
-    /** Confined to one thread. */
+    /** Receives a batch with QRECEIVE and acknowledges it with one QACK. Confined to one thread. */
     private static final class Receiver implements BenchConsumer {
         private static final String WAIT_MILLIS = "100";
         private static final byte[] QACK = BenchRespClient.ascii("QACK");
-        /** [receipt, payload, delivery count, priority, published, headers]. */
+        /** The number of elements in a message: [receipt, payload, delivery count, priority, publish time, headers]. */
         private static final int MESSAGE_PARTS = 6;
 
-        private final BenchRespClient link;
+        private final BenchRespClient connection;
         private final byte[] queueName;
         private final BenchRespRequest receive = new BenchRespRequest();
 
-        Receiver(BenchRespClient link, String queue, int batch) {
-            this.link = link;
+        Receiver(BenchRespClient connection, String queue, int batch) {
+            this.connection = connection;
             this.queueName = BenchRespClient.ascii(queue);
             receive.command("QRECEIVE", queue, CONSUMER, "COUNT", Integer.toString(batch), "WAIT", WAIT_MILLIS);
         }
 
         @Override
         public int take() throws IOException {
-            link.send(receive);
-            int messages = link.array();
+            connection.send(receive);
+            int messages = connection.readArrayLength();
             if (messages <= 0) {
                 return 0;
             }
-            BenchRespRequest ack = link.request().begin(2 + messages).word(QACK).word(queueName);
+            BenchRespRequest ack = connection.request().begin(2 + messages).argument(QACK).argument(queueName);
             for (int i = 0; i < messages; i++) {
-                message(ack);
+                readMessage(ack);
             }
-            link.send();
+            connection.send();
             requireAcked(messages);
             return messages;
         }
 
-        private void message(BenchRespRequest ack) throws IOException {
-            if (link.array() != MESSAGE_PARTS) {
+        private void readMessage(BenchRespRequest ack) throws IOException {
+            if (connection.readArrayLength() != MESSAGE_PARTS) {
                 throw new MeasurementException("QRECEIVE returned a message in an unexpected format");
             }
-            int receipt = link.bulk();
-            ack.word(link.bytes(), link.bulkStart(), receipt);
-            int payload = link.bulk();
-            BenchmarkPayload.require(link.bytes(), link.bulkStart(), payload);
-            long deliveries = link.integer();
+            int receipt = connection.bulk();
+            ack.argument(connection.bytes(), connection.bulkStart(), receipt);
+            int payload = connection.bulk();
+            BenchmarkPayload.verify(connection.bytes(), connection.bulkStart(), payload);
+            long deliveries = connection.readInteger();
             if (deliveries != 1) {
                 throw new MeasurementException("a message was delivered " + deliveries + " times");
             }
-            link.skip();
-            link.skip();
-            link.skip();
+            connection.skipReply();
+            connection.skipReply();
+            connection.skipReply();
         }
 
         private void requireAcked(int messages) throws IOException {
-            int answers = messages == 1 ? 1 : link.array();
-            for (int i = 0; i < answers; i++) {
-                if (link.integer() != 1) {
+            int replyCount = messages == 1 ? 1 : connection.readArrayLength();
+            for (int i = 0; i < replyCount; i++) {
+                if (connection.readInteger() != 1) {
                     throw new MeasurementException("QACK did not acknowledge the message");
                 }
             }
-            if (answers != messages) {
-                throw new MeasurementException("QACK of " + messages + " returned " + answers + " answers");
+            if (replyCount != messages) {
+                throw new MeasurementException("QACK of " + messages + " returned " + replyCount + " answers");
             }
         }
 
         @Override
         public void close() throws IOException {
-            link.close();
+            connection.close();
         }
     }
 }

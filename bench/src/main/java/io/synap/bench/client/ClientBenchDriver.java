@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 public interface ClientBenchDriver extends AutoCloseable {
     CompletionStage<?> set(String key, String value);
 
-    /** The value, or null. */
+    /** Completes with the key's value. A missing key yields null or an empty string, depending on the driver. */
     CompletionStage<String> get(String key);
 
     /** Sends the pending calls, if the library does not do it automatically. */

@@ -16,12 +16,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Makes calls continuously, while at most a given number of them wait for their answers. Every answer is checked.
- * Confined to the measuring thread.
+ * Issues calls continuously with a bounded number in flight, and verifies every response. Confined to the measuring
+ * thread.
  */
 public final class PipelinedCallLoad {
     private static final int FLUSH_CALLS = 64;
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
     private static final String VALUE_PADDING = "x".repeat(64);
 
     /**
@@ -33,23 +33,23 @@ public final class PipelinedCallLoad {
 
     private final Plan plan;
     private final ClientBenchDriver driver;
-    private final Semaphore room;
-    private final AtomicReference<Optional<String>> wrong = new AtomicReference<>(Optional.empty());
+    private final Semaphore inFlightPermits;
+    private final AtomicReference<Optional<String>> lastError = new AtomicReference<>(Optional.empty());
 
     public PipelinedCallLoad(Plan plan, ClientBenchDriver driver) {
         this.plan = plan;
         this.driver = driver;
-        this.room = new Semaphore(plan.window());
+        this.inFlightPermits = new Semaphore(plan.window());
     }
 
-    /** Makes this many calls, and waits for all answers. */
+    /** Issues this many calls, and waits for all responses. */
     public OperationCost run(long calls, ServerCpuClock cpu) throws IOException, InterruptedException {
         CpuStopwatch watch = new CpuStopwatch(cpu);
         for (long i = 0; i < calls; i++) {
             if (i % FLUSH_CALLS == 0) {
                 driver.flush();
             }
-            if (!room.tryAcquire()) {
+            if (!inFlightPermits.tryAcquire()) {
                 driver.flush();
                 acquire(1);
             }
@@ -57,54 +57,54 @@ public final class PipelinedCallLoad {
         }
         driver.flush();
         acquire(plan.window());
-        room.release(plan.window());
-        OperationCost cost = watch.per(calls);
-        wrong.get().ifPresent(what -> {
-            throw new MeasurementException(what);
+        inFlightPermits.release(plan.window());
+        OperationCost cost = watch.costPerOperation(calls);
+        lastError.get().ifPresent(message -> {
+            throw new MeasurementException(message);
         });
         return cost;
     }
 
     /** The median time in microseconds of a blocking call. */
-    public double oneByOne(int calls) throws InterruptedException {
+    public double medianSequentialMicros(int calls) throws InterruptedException {
         long[] nanos = new long[calls];
         for (int i = 0; i < calls; i++) {
             String key = "key:" + i % plan.keys();
-            long began = System.nanoTime();
-            CompletionStage<String> env = driver.get(key);
+            long startNanos = System.nanoTime();
+            CompletionStage<String> pending = driver.get(key);
             driver.flush();
             try {
-                var _ = env.toCompletableFuture().get(ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                var _ = pending.toCompletableFuture().get(RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             } catch (ExecutionException | TimeoutException e) {
                 throw new MeasurementException("a call failed: " + e);
             }
-            nanos[i] = System.nanoTime() - began;
+            nanos[i] = System.nanoTime() - startNanos;
         }
         Arrays.sort(nanos);
         return nanos[calls / 2] / 1e3;
     }
 
     private void acquire(int permits) throws InterruptedException {
-        if (!room.tryAcquire(permits, ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-            throw new MeasurementException("no answer arrived within " + ANSWER_TIMEOUT);
+        if (!inFlightPermits.tryAcquire(permits, RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+            throw new MeasurementException("no answer arrived within " + RESPONSE_TIMEOUT);
         }
     }
 
     private void call(int index) {
         String key = "key:" + index;
         String value = value(index);
-        CompletionStage<?> env = plan.writes() ? driver.set(key, value) : driver.get(key);
-        var _ = env.whenComplete((answer, failure) -> {
+        CompletionStage<?> pending = plan.writes() ? driver.set(key, value) : driver.get(key);
+        var _ = pending.whenComplete((response, failure) -> {
             if (failure != null) {
-                wrong.set(Optional.of("a call failed: " + failure));
-            } else if (!plan.writes() && !value.equals(answer)) {
-                wrong.set(Optional.of("a call answered '" + answer + "' instead of '" + value + "'"));
+                lastError.set(Optional.of("a call failed: " + failure));
+            } else if (!plan.writes() && !value.equals(response)) {
+                lastError.set(Optional.of("a call answered '" + response + "' instead of '" + value + "'"));
             }
-            room.release();
+            inFlightPermits.release();
         });
     }
 
-    /** 64 characters that are different for each key. */
+    /** Returns a 64-character value that is unique to the key. */
     private static String value(int index) {
         String number = Integer.toString(index);
         return number + VALUE_PADDING.substring(number.length());

@@ -18,21 +18,21 @@ import java.util.concurrent.TimeUnit;
 /** One worker that empties a queue; each message must be processed once. Confined to the measuring thread. */
 public final class QueueDrainLoad {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration GATHER = Duration.ofMillis(5);
+    private static final Duration BATCH_LINGER = Duration.ofMillis(5);
 
     /** The worker's options. */
     public record Plan(int httpPort, String queue, int concurrency, int prefetch, int batch) {}
 
     private final Plan plan;
     private final int messages;
-    private final CountDownLatch left;
+    private final CountDownLatch remaining;
     // Guarded by itself.
-    private final BitSet seen = new BitSet();
+    private final BitSet processedIds = new BitSet();
 
     public QueueDrainLoad(Plan plan, int messages) {
         this.plan = plan;
         this.messages = messages;
-        this.left = new CountDownLatch(messages);
+        this.remaining = new CountDownLatch(messages);
     }
 
     /** Runs the worker until its last ack is answered; may be called once. */
@@ -43,25 +43,25 @@ public final class QueueDrainLoad {
                     .worker(plan.queue())
                     .concurrency(plan.concurrency())
                     .prefetch(plan.prefetch())
-                    .handleBatch(plan.batch(), GATHER, this::handle)) {
-                if (!left.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                    .handleBatch(plan.batch(), BATCH_LINGER, this::handle)) {
+                if (!remaining.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                     throw new MeasurementException("%d of %d messages were not processed: %s"
-                            .formatted(left.getCount(), messages, worker.figures()));
+                            .formatted(remaining.getCount(), messages, worker.figures()));
                 }
             }
-            return watch.per(messages);
+            return watch.costPerOperation(messages);
         }
     }
 
     private void handle(List<Delivery<byte[]>> deliveries) {
-        synchronized (seen) {
+        synchronized (processedIds) {
             for (Delivery<byte[]> each : deliveries) {
                 int id = Math.toIntExact(each.messageId());
-                if (seen.get(id) || each.payload().length == 0) {
+                if (processedIds.get(id) || each.payload().length == 0) {
                     throw new IllegalStateException("message " + id + " was received twice, or is empty");
                 }
-                seen.set(id);
-                left.countDown();
+                processedIds.set(id);
+                remaining.countDown();
             }
         }
     }

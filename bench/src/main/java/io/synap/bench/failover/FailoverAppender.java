@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Appends numbered events to a room, and moves to the next member after a failure. It sends no number twice, so a
- * duplicate is the server's. Confined to the measuring thread, except for its own thread.
+ * Appends numbered events to a room from a background thread, and switches to the next member after a failure. No
+ * number is sent twice, so any duplicate is caused by the server. Call it only from the measuring thread.
  */
 public final class FailoverAppender implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -24,27 +24,27 @@ public final class FailoverAppender implements AutoCloseable {
     /** Guarded by this. */
     private final BitSet acknowledged = new BitSet();
 
-    private final AtomicInteger next = new AtomicInteger();
-    private volatile int last = Integer.MAX_VALUE;
+    private final AtomicInteger nextSequence = new AtomicInteger();
+    private volatile int finalSequence = Integer.MAX_VALUE;
     private volatile boolean closed;
     private volatile String lastFailure = "no response";
 
     public FailoverAppender(List<BenchServer> members, String room) {
         var _ = thread.start(() -> {
-            for (int turn = 0; running(); turn++) {
-                append(members.get(turn % members.size()), room);
+            for (int attempt = 0; running(); attempt++) {
+                append(members.get(attempt % members.size()), room);
             }
         });
     }
 
     private synchronized boolean running() {
-        return !closed && acknowledged.length() <= last;
+        return !closed && acknowledged.length() <= finalSequence;
     }
 
     private void append(BenchServer member, String room) {
         try (BenchRespClient client = member.connect()) {
             while (running()) {
-                int number = next.getAndIncrement();
+                int number = nextSequence.getAndIncrement();
                 var _ = client.text("XADD", room, "*", "data", CheckedSubscriber.DATA_PREFIX + number);
                 synchronized (this) {
                     acknowledged.set(number);
@@ -63,15 +63,15 @@ public final class FailoverAppender implements AutoCloseable {
 
     /** Waits for the acknowledgement of an event that is sent after this call, and returns its number. */
     public int awaitNext() throws IOException, InterruptedException {
-        return await(next.get());
+        return await(nextSequence.get());
     }
 
-    /** Ends with an acknowledged event, and returns its number. */
+    /** Stops appending after one more acknowledged event, and returns that event's number. */
     public int finish() throws IOException, InterruptedException {
         synchronized (this) {
-            last = next.get();
+            finalSequence = nextSequence.get();
         }
-        return await(last);
+        return await(finalSequence);
     }
 
     private int await(int number) throws IOException, InterruptedException {

@@ -6,32 +6,32 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The client of one kind of cluster in a failover benchmark. A refusal is an exception. Thread-safe. */
+/** The client of one cluster type in a failover benchmark. A rejected request throws an exception. Thread-safe. */
 public interface FailoverClient {
     Duration TIMEOUT = Duration.ofMinutes(1);
 
-    /** Creates what {@link #write} needs; idempotent. */
+    /** Creates the resources that {@link #write} needs; idempotent. */
     default void prepare(List<BenchServer> members) throws IOException {}
 
     /** Sends one write to this member on a connection of its own, and returns when it is committed. */
     void write(int port) throws IOException;
 
-    boolean leads(BenchServer member) throws IOException;
+    boolean isLeader(BenchServer member) throws IOException;
 
-    /** Waits until a member leads. */
+    /** Waits until a leader is elected, and returns it. */
     default BenchServer awaitLeader(List<BenchServer> members) throws InterruptedException {
-        return HedgedRequests.first(TIMEOUT, attempt -> {
+        return HedgedRequests.firstSuccess(TIMEOUT, attempt -> {
             BenchServer member = members.get(attempt % members.size());
-            if (!leads(member)) {
+            if (!isLeader(member)) {
                 throw new MeasurementException("no member leads");
             }
             return member;
         });
     }
 
-    /** Writes through these members in turn, and returns the {@link System#nanoTime} of the first commit. */
+    /** Sends writes to these members round-robin, and returns the {@link System#nanoTime} of the first commit. */
     default long awaitWrite(List<BenchServer> members) throws InterruptedException {
-        return HedgedRequests.first(TIMEOUT, attempt -> {
+        return HedgedRequests.firstSuccess(TIMEOUT, attempt -> {
             write(members.get(attempt % members.size()).port());
             return System.nanoTime();
         });

@@ -21,15 +21,15 @@ public final class HedgedRequests {
     private static final long PERIOD_MILLIS = 25;
     private static final int OUTSTANDING_MAX = 80;
 
-    /** Throws an exception unless it has succeeded. */
+    /** One attempt, which signals failure by throwing an exception. */
     public interface Request<T> {
         T send(int attempt) throws IOException;
     }
 
     private HedgedRequests() {}
 
-    /** The result of the first request that succeeds. The others have ended when it returns. */
-    public static <T> T first(Duration timeout, Request<T> request) throws InterruptedException {
+    /** Returns the result of the first successful request, after cancelling and awaiting the others. */
+    public static <T> T firstSuccess(Duration timeout, Request<T> request) throws InterruptedException {
         BlockingQueue<T> result = new ArrayBlockingQueue<>(1);
         AtomicReference<String> lastFailure = new AtomicReference<>("no response");
         Deque<Future<?>> outstanding = new ArrayDeque<>();

@@ -29,9 +29,9 @@ public final class JetStreamFailoverClient implements FailoverClient {
         var _ = request(port, "bench", "value");
     }
 
-    /** The leader of the stream, once all replicas have caught up. */
+    /** Returns whether the member is the stream leader and all replicas have caught up. */
     @Override
-    public boolean leads(BenchServer member) throws IOException {
+    public boolean isLeader(BenchServer member) throws IOException {
         Response info = request(member.port(), "$JS.API.STREAM.INFO.bench", "");
         JsonNode cluster = info.body().path("cluster");
         return cluster.path("leader").asText().equals(info.server())
@@ -40,17 +40,17 @@ public final class JetStreamFailoverClient implements FailoverClient {
 
     private static Response request(int port, String subject, String body) throws IOException {
         try (BufferedConnection connection = new BufferedConnection(port)) {
-            JsonNode info = JSON.readTree(connection.line().substring("INFO ".length()));
+            JsonNode info = JSON.readTree(connection.readLine().substring("INFO ".length()));
             String inbox = "_INBOX." + info.path("server_id").asText() + "."
                     + info.path("client_id").asText();
             connection.send(BenchRespClient.ascii("CONNECT {\"verbose\":false}\r\nSUB %s 1\r\nPUB %s %s %d\r\n%s\r\n"
                     .formatted(inbox, subject, inbox, body.length(), body)));
-            for (String line = connection.line(); !line.startsWith("MSG "); line = connection.line()) {
+            for (String line = connection.readLine(); !line.startsWith("MSG "); line = connection.readLine()) {
                 if (line.startsWith("-ERR")) {
                     throw new MeasurementException("NATS returned " + line);
                 }
             }
-            JsonNode response = JSON.readTree(connection.line());
+            JsonNode response = JSON.readTree(connection.readLine());
             if (response.has("error")) {
                 throw new MeasurementException("NATS returned " + response);
             }

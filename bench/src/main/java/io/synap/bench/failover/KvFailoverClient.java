@@ -24,7 +24,7 @@ public enum KvFailoverClient implements FailoverClient {
     }
 
     @Override
-    public boolean leads(BenchServer member) throws IOException {
+    public boolean isLeader(BenchServer member) throws IOException {
         return switch (this) {
             case SYNAP -> "master".equals(member.info("replication").get("role"));
             case ETCD -> MetricsScraper.value(member.port(), "etcd_server_is_leader") == 1;

@@ -23,7 +23,7 @@ public record GcLog(
         OptionalLong committedBytes,
         OptionalLong maxBytes) {
 
-    /** {@code Pause Young (Normal) (G1 Evacuation Pause) 15M->3M(64M) 13.194ms}; Z's have no sizes. */
+    /** Matches {@code Pause Young (Normal) (G1 Evacuation Pause) 15M->3M(64M) 13.194ms}. ZGC pauses have no sizes. */
     private static final Pattern PAUSE =
             Pattern.compile(".*\\bPause .*?(?:(\\d+)([KMG])->(\\d+)([KMG])\\((\\d+)([KMG])\\) )?([0-9.]+)ms");
 
@@ -44,7 +44,7 @@ public record GcLog(
 
     public static GcLog parse(List<String> lines) {
         Builder builder = new Builder();
-        lines.forEach(builder::line);
+        lines.forEach(builder::parseLine);
         return builder.build();
     }
 
@@ -59,8 +59,8 @@ public record GcLog(
         private long serialUsed;
         private long serialCommitted;
 
-        void line(String line) {
-            if (!pause(line) && !zCollection(line) && !safepoint(line) && !atExit(line)) {
+        void parseLine(String line) {
+            if (!parsePause(line) && !parseZCollection(line) && !parseSafepoint(line) && !parseExitSummary(line)) {
                 Matcher capacity = MAX.matcher(line);
                 if (capacity.matches()) {
                     max = size(capacity, 1);
@@ -68,7 +68,7 @@ public record GcLog(
             }
         }
 
-        private boolean pause(String line) {
+        private boolean parsePause(String line) {
             Matcher pause = PAUSE.matcher(line);
             if (!pause.matches()) {
                 return false;
@@ -83,7 +83,7 @@ public record GcLog(
             return true;
         }
 
-        private boolean zCollection(String line) {
+        private boolean parseZCollection(String line) {
             Matcher collection = Z_COLLECTION.matcher(line);
             if (!collection.matches()) {
                 return false;
@@ -92,7 +92,7 @@ public record GcLog(
             return true;
         }
 
-        private boolean safepoint(String line) {
+        private boolean parseSafepoint(String line) {
             Matcher safepoint = SAFEPOINT.matcher(line);
             if (!safepoint.matches()) {
                 return false;
@@ -101,10 +101,10 @@ public record GcLog(
             return true;
         }
 
-        private boolean atExit(String line) {
+        private boolean parseExitSummary(String line) {
             Matcher g1 = G1_EXIT.matcher(line);
             if (g1.matches()) {
-                keep(size(g1, 3), size(g1, 1));
+                fallBackToExitSizes(size(g1, 3), size(g1, 1));
                 return true;
             }
             Matcher serial = SERIAL_EXIT.matcher(line);
@@ -115,14 +115,14 @@ public record GcLog(
             }
             Matcher z = Z_CAPACITY.matcher(line);
             if (z.matches()) {
-                keep(size(z, 1), size(z, 3));
+                fallBackToExitSizes(size(z, 1), size(z, 3));
                 return true;
             }
             return false;
         }
 
-        /** The sizes at the end include garbage, so those after a collection are preferred. */
-        private void keep(OptionalLong usedAtExit, OptionalLong committedAtExit) {
+        /** Uses the heap sizes at JVM exit only if no collection reported any, because they include garbage. */
+        private void fallBackToExitSizes(OptionalLong usedAtExit, OptionalLong committedAtExit) {
             used = used.isPresent() ? used : usedAtExit;
             committed = committed.isPresent() ? committed : committedAtExit;
         }
@@ -139,7 +139,7 @@ public record GcLog(
 
         GcLog build() {
             if (serialCommitted > 0) {
-                keep(OptionalLong.of(serialUsed), OptionalLong.of(serialCommitted));
+                fallBackToExitSizes(OptionalLong.of(serialUsed), OptionalLong.of(serialCommitted));
             }
             return new GcLog(List.copyOf(pauses), Map.copyOf(byCause), List.copyOf(safepoints), used, committed, max);
         }

@@ -20,12 +20,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Finds or makes the build of an earlier commit. Confined to the measuring thread. */
+/** Builds an earlier commit, or reuses its cached build. Confined to the measuring thread. */
 final class BaselineBuildProvider {
-    private static final int KEPT = 3;
+    private static final int CACHED_BUILDS_MAX = 3;
     private static final Duration GIT_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
-    private static final String COMPLETE = ".built";
+    private static final String BUILD_MARKER_FILE = ".built";
 
     /** The files that the server and its launcher are made from. Reference commits can have the module {@code analysis}. */
     private static final List<String> SOURCES = Stream.concat(
@@ -46,7 +46,7 @@ final class BaselineBuildProvider {
                             .flatMap(module -> Stream.of(module + "/pom.xml", module + "/src/main")))
             .toList();
 
-    /** The folder of a launcher with its build, and what to call it. */
+    /** The launcher folder of a build, and its display name. */
     record Build(Path home, String name) {}
 
     private final Path home;
@@ -66,16 +66,16 @@ final class BaselineBuildProvider {
      * @throws MeasurementException if the commit is missing or cannot be built
      */
     Build of(Optional<String> reference) throws IOException, InterruptedException {
-        if (!Files.exists(home.resolve(".git")) || !ExecutableFinder.installed("git")) {
+        if (!Files.exists(home.resolve(".git")) || !ExecutableFinder.isInstalled("git")) {
             throw new MeasurementException(home + " has no git history, or git is not installed; use --against-home");
         }
-        String name = reference.isPresent() ? reference.get() : differsFrom(commit("HEAD")) ? "HEAD" : "HEAD~1";
-        String commit = commit(name);
-        String shown = commit.startsWith(name) ? commit.substring(0, 8) : name + " (" + commit.substring(0, 8) + ")";
-        return new Build(differsFrom(commit) ? cached(commit, shown) : home, shown);
+        String name = reference.isPresent() ? reference.get() : differsFrom(resolveCommit("HEAD")) ? "HEAD" : "HEAD~1";
+        String commit = resolveCommit(name);
+        String displayName = commit.startsWith(name) ? commit.substring(0, 8) : name + " (" + commit.substring(0, 8) + ")";
+        return new Build(differsFrom(commit) ? getOrBuild(commit, displayName) : home, displayName);
     }
 
-    private String commit(String name) throws IOException, InterruptedException {
+    private String resolveCommit(String name) throws IOException, InterruptedException {
         try {
             return git("rev-parse", "--verify", "--end-of-options", name + "^{commit}")
                     .getLast();
@@ -87,32 +87,35 @@ final class BaselineBuildProvider {
     }
 
     private boolean differsFrom(String commit) throws IOException, InterruptedException {
-        return !ofSources("diff", "--name-only", commit).isEmpty()
-                || !ofSources("ls-files", "--others", "--exclude-standard").isEmpty();
+        return !gitOnSources("diff", "--name-only", commit).isEmpty()
+                || !gitOnSources("ls-files", "--others", "--exclude-standard").isEmpty();
     }
 
-    /** Commits with the same sources share a build. Two guards at once build one after the other. */
-    private Path cached(String commit, String shown) throws IOException, InterruptedException {
+    /**
+     * Returns the cached build of a commit, and builds it if needed. Commits with identical sources share a build. A
+     * file lock serializes concurrent guard runs.
+     */
+    private Path getOrBuild(String commit, String displayName) throws IOException, InterruptedException {
         Path cache = Files.createDirectories(home.resolve("target/guard/builds"));
-        String sources = String.join("\n", ofSources("ls-tree", commit));
+        String sources = String.join("\n", gitOnSources("ls-tree", commit));
         Path folder = cache.resolve(
                 UUID.nameUUIDFromBytes(sources.getBytes(StandardCharsets.UTF_8)).toString());
         try (FileChannel channel =
                         FileChannel.open(cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock _ = channel.lock()) {
-            if (!Files.exists(folder.resolve(COMPLETE))) {
-                progress.println("building " + shown + " in " + home.relativize(folder) + "; this takes some minutes");
+            if (!Files.exists(folder.resolve(BUILD_MARKER_FILE))) {
+                progress.println("building " + displayName + " in " + home.relativize(folder) + "; this takes some minutes");
                 progress.flush();
-                build(commit, shown, folder);
+                build(commit, displayName, folder);
             }
-            Files.writeString(folder.resolve(COMPLETE), commit + "\n");
+            Files.writeString(folder.resolve(BUILD_MARKER_FILE), commit + "\n");
             Files.setLastModifiedTime(folder, FileTime.from(Instant.now()));
             removeOldest(cache);
         }
         return folder;
     }
 
-    private void build(String commit, String shown, Path folder) throws IOException, InterruptedException {
+    private void build(String commit, String displayName, Path folder) throws IOException, InterruptedException {
         children.delete(folder);
         Path archive = Files.createDirectories(folder).resolve("sources.tar");
         var _ = git("archive", "--output", archive.toString(), commit);
@@ -121,7 +124,7 @@ final class BaselineBuildProvider {
         Files.delete(archive);
         ProcessBuilder launcher = new ProcessBuilder(folder.resolve("synap").toString(), "build");
         launcher.environment().put("SYNAP_AOT", "off");
-        var _ = children.start(launcher).awaitSuccess("the build of " + shown, BUILD_TIMEOUT);
+        var _ = children.start(launcher).awaitSuccess("the build of " + displayName, BUILD_TIMEOUT);
     }
 
     private void removeOldest(Path cache) throws IOException {
@@ -130,23 +133,23 @@ final class BaselineBuildProvider {
                     .sorted(Comparator.comparingLong(
                                     (Path folder) -> folder.toFile().lastModified())
                             .reversed())
-                    .skip(KEPT)
+                    .skip(CACHED_BUILDS_MAX)
                     .forEach(children::delete);
         }
     }
 
-    private List<String> ofSources(String... words) throws IOException, InterruptedException {
-        return git(Stream.of(List.of(words), List.of("--"), SOURCES)
+    private List<String> gitOnSources(String... arguments) throws IOException, InterruptedException {
+        return git(Stream.of(List.of(arguments), List.of("--"), SOURCES)
                 .flatMap(List::stream)
                 .toArray(String[]::new));
     }
 
-    private List<String> git(String... words) throws IOException, InterruptedException {
+    private List<String> git(String... arguments) throws IOException, InterruptedException {
         ProcessBuilder git = new ProcessBuilder("git", "-C", home.toString());
-        git.command().addAll(List.of(words));
+        git.command().addAll(List.of(arguments));
         git.environment().put("LC_ALL", "C");
         // A warning, such as one about line ends, would look like the name of a changed file.
-        return children.start(git).awaitSuccess("git " + words[0], GIT_TIMEOUT).stream()
+        return children.start(git).awaitSuccess("git " + arguments[0], GIT_TIMEOUT).stream()
                 .filter(line -> !line.startsWith("warning: "))
                 .toList();
     }

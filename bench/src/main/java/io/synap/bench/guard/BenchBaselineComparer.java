@@ -17,10 +17,14 @@ import java.util.OptionalDouble;
 public final class BenchBaselineComparer {
     private BenchBaselineComparer() {}
 
-    /** A guarded metric in both results, and by which fraction its cost has grown (negative: better). */
+    /**
+     * The comparison of one guarded metric. {@code worseBy} is the relative cost increase; a negative value is an
+     * improvement.
+     */
     public record Finding(String id, String compared, double before, double now, double worseBy) {
         public RegressionSeverity severity() {
-            // A drop from 1.00 to 0.80 must count as a quarter, in spite of rounding errors.
+            // The epsilon makes a throughput drop from 1.00 to 0.80 count as a 25 % cost increase despite rounding
+            // errors.
             return RegressionSeverity.of(worseBy + 1e-9);
         }
     }

@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code bench compare BASE NEW}. */
+/** {@code bench compare BASE NEW}: compares two result files, and reports regressions in the exit code. */
 @Command(
         name = "compare",
         mixinStandardHelpOptions = true,

@@ -8,13 +8,13 @@ import java.util.stream.DoubleStream;
  * @param low the true median is between {@code low} and {@code high} with a confidence of 95 %
  */
 record CostRatioEstimate(double factor, double low, double high, int samples) {
-    private static final double DEVIATIONS = 1.96;
+    private static final double Z_SCORE_95 = 1.96;
 
-    /** The median, and its bounds by the sign test, which assumes no distribution. */
+    /** Estimates the median, with a distribution-free confidence interval from the sign test. */
     static CostRatioEstimate of(double... ratios) {
         double[] sorted = DoubleStream.of(ratios).sorted().toArray();
         int count = sorted.length;
-        int outside = Math.max(0, (int) ((count - DEVIATIONS * Math.sqrt(count)) / 2) - 1);
+        int outside = Math.max(0, (int) ((count - Z_SCORE_95 * Math.sqrt(count)) / 2) - 1);
         double median = (sorted[count / 2] + sorted[(count - 1) / 2]) / 2;
         return new CostRatioEstimate(median, sorted[outside], sorted[count - 1 - outside], count);
     }
@@ -23,18 +23,21 @@ record CostRatioEstimate(double factor, double low, double high, int samples) {
         return new CostRatioEstimate(factor / divisor, low / divisor, high / divisor, samples);
     }
 
-    /** A slowdown counts only if it is certainly more than two starts of one build differ by. */
+    /**
+     * A slowdown counts only if the lower confidence bound exceeds 10 %, the noise between two starts of the same
+     * build.
+     */
     RegressionSeverity severity() {
         return low > 1.10 ? RegressionSeverity.of(factor - 1) : RegressionSeverity.FINE;
     }
 
-    /** Whether another start of the servers could show a failure. */
+    /** Whether the slowdown is large enough that a run on fresh servers could reach the failure threshold. */
     boolean isSuspect() {
         return factor >= 1.12 && low > 1;
     }
 
-    /** Whether more samples could show a warning. */
-    boolean isOpen() {
+    /** Whether more samples could still reach the warning threshold. */
+    boolean isInconclusive() {
         return isSuspect() || high >= 1.20;
     }
 }

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The stored ratios of Synap's CPU time to that of other servers. Each suite has its own, because the compilers get
- * further in a longer one. Confined to one thread.
+ * The stored ratios of Synap's CPU time to that of peer servers. Each suite has its own ratios, because a longer suite
+ * gives the JIT compiler more time. Confined to one thread.
  */
 final class CpuRatioBaseline {
     private static final int FORMAT = 1;
@@ -49,18 +49,18 @@ final class CpuRatioBaseline {
         throw new MeasurementException(file + " is not a baseline of the guard in format " + FORMAT);
     }
 
-    /** Ratios can be compared if these are equal. */
-    static String kind(MachineInfo machine) {
+    /** Describes the processor, core count and Java version. Ratios are comparable only if these match. */
+    static String machineType(MachineInfo machine) {
         return machine.processor() + ", " + machine.cores() + " cores, Java "
                 + Runtime.version().feature();
     }
 
-    /** The kind of machine that has measured the suite; empty if the suite has no ratios. */
+    /** The {@link #machineType} on which the suite was measured; empty if the suite has no ratios. */
     Optional<String> machine() {
         return Optional.ofNullable(root.path(suite).path("machine").textValue());
     }
 
-    /** The ratios of a family to those rivals that have the given versions, by their names. */
+    /** Returns a workload's stored ratios for the given peer versions, keyed by peer name. */
     Map<String, Double> ratios(String family, Map<String, String> versions) {
         Map<String, Double> ratios = new TreeMap<>();
         versions.forEach((name, version) -> {
@@ -76,11 +76,13 @@ final class CpuRatioBaseline {
         return ratios;
     }
 
-    /** Replaces the ratios of these families. Those of other families stay if they are from the same kind of machine. */
+    /**
+     * Replaces the ratios of the measured workloads. Other ratios are retained if they come from the same machine type.
+     */
     void update(List<RegressionVerdict> verdicts, MachineInfo machine, Map<String, String> versions)
             throws IOException {
-        if (!machine().equals(Optional.of(kind(machine)))) {
-            root.putObject(suite).put("machine", kind(machine));
+        if (!machine().equals(Optional.of(machineType(machine)))) {
+            root.putObject(suite).put("machine", machineType(machine));
         }
         ObjectNode families =
                 root.withObjectProperty(suite).put("date", machine.date()).withObjectProperty("cpu_ratios");

@@ -6,18 +6,18 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The connections to one server, which send a fixed amount of work at a time. Two builds thus do the same work, and
- * their compilers see the same calls. Confined to one thread.
+ * Sends load to one server in slices of fixed size, so that two builds do identical work and get the same JIT profiles.
+ * Confined to one thread.
  */
 record FixedWorkLoadGenerator(Slice slice, List<Closeable> connections) implements Closeable {
-    /** Work of some milliseconds. */
+    /** A fixed amount of work that takes a few milliseconds. */
     @FunctionalInterface
     interface Slice {
-        /** Returns the number of operations, when the server has done all of them. */
+        /** Blocks until the server has completed the slice, and returns the number of operations. */
         long run() throws IOException, InterruptedException;
     }
 
-    /** Connects to a server, and creates there what the load needs. */
+    /** Connects to a server, and creates the resources that the workload needs. */
     @FunctionalInterface
     interface Opener {
         FixedWorkLoadGenerator open(BenchServer server) throws IOException, InterruptedException;

@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The load of each family. Most wait for the answer to a batch before they send the next one. Otherwise a slower server
- * would read larger batches, and save the system calls that make up for its slowdown. Thread-safe, no state.
+ * Creates the load generator of each guard workload. Most generators await the replies to a batch before sending the
+ * next. Otherwise a slower server would read larger batches, and the saved system calls would mask its slowdown.
+ * Thread-safe, no state.
  */
 final class LoadGeneratorFactory {
     private static final String NAME = "guard";
@@ -41,7 +42,7 @@ final class LoadGeneratorFactory {
     private static final int CALL_BATCHES = 16;
     private static final int WRITERS = 8;
     private static final int WRITES = 80;
-    private static final Duration TAKE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration CONSUME_TIMEOUT = Duration.ofSeconds(30);
 
     private LoadGeneratorFactory() {}
 
@@ -49,19 +50,19 @@ final class LoadGeneratorFactory {
     static FixedWorkLoadGenerator.Opener keys(int setPercent) {
         return server -> {
             ClosedLoopGenerator.load(server.port(), 0, KEYS, 1);
-            PipelinedLoadConnection link = new PipelinedLoadConnection(server.port(), LoadProtocol.KEYS);
+            PipelinedLoadConnection connection = new PipelinedLoadConnection(server.port(), LoadProtocol.KEYS);
             SplittableRandom random = new SplittableRandom(0);
             FixedWorkLoadGenerator.Slice slice = () -> {
                 for (int batch = 0; batch < KEY_BATCHES; batch++) {
                     for (int i = 0; i < BATCH; i++) {
                         boolean write = random.nextInt(100) < setPercent;
-                        link.request(random.nextInt(KEYS), write);
+                        connection.request(random.nextInt(KEYS), write);
                     }
-                    link.flush();
+                    connection.flush();
                 }
                 return KEY_BATCHES * BATCH;
             };
-            return FixedWorkLoadGenerator.of(slice, link);
+            return FixedWorkLoadGenerator.of(slice, connection);
         };
     }
 
@@ -87,9 +88,9 @@ final class LoadGeneratorFactory {
             throws IOException, InterruptedException {
         client.create(port, name);
         BenchPublisher publisher = client.publisher(port, name);
-        BenchConsumer benchConsumer = client.taker(port, name, BATCH);
+        BenchConsumer benchConsumer = client.consumer(port, name, BATCH);
         FixedWorkLoadGenerator.Slice slice = () -> {
-            long deadline = System.nanoTime() + TAKE_TIMEOUT.toNanos();
+            long deadline = System.nanoTime() + CONSUME_TIMEOUT.toNanos();
             for (int i = 0; i < MESSAGE_BATCHES; i++) {
                 publisher.publish(BATCH);
                 for (int taken = benchConsumer.take(); taken < BATCH; taken += benchConsumer.take()) {
@@ -116,22 +117,22 @@ final class LoadGeneratorFactory {
         byte[] put = LoadRequestEncoder.httpRequest(
                 "PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
         byte[] get = BenchRespClient.ascii("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
-        List<PipelinedLoadConnection> links = new ArrayList<>();
+        List<PipelinedLoadConnection> connections = new ArrayList<>();
         for (int i = 0; i < HTTP_CONNECTIONS; i++) {
-            links.add(new PipelinedLoadConnection(server.httpPort(), LoadProtocol.HTTP));
+            connections.add(new PipelinedLoadConnection(server.httpPort(), LoadProtocol.HTTP));
         }
         FixedWorkLoadGenerator.Slice slice = () -> {
             for (int round = 0; round < HTTP_ROUNDS; round++) {
-                for (PipelinedLoadConnection link : links) {
-                    link.send(round % HTTP_ROUNDS_PER_PUT == 0 ? put : get);
+                for (PipelinedLoadConnection connection : connections) {
+                    connection.send(round % HTTP_ROUNDS_PER_PUT == 0 ? put : get);
                 }
-                for (PipelinedLoadConnection link : links) {
-                    link.flush();
+                for (PipelinedLoadConnection connection : connections) {
+                    connection.flush();
                 }
             }
             return HTTP_ROUNDS * HTTP_CONNECTIONS;
         };
-        return new FixedWorkLoadGenerator(slice, List.copyOf(links));
+        return new FixedWorkLoadGenerator(slice, List.copyOf(connections));
     }
 
     /** SET and GET with the Java client. */
@@ -148,7 +149,7 @@ final class LoadGeneratorFactory {
         return FixedWorkLoadGenerator.of(slice, driver::close);
     }
 
-    /** Several clients set keys, and each waits for every answer. */
+    /** Several clients set keys, each with one request in flight. */
     static FixedWorkLoadGenerator.Opener writes(BrokerBenchClient client) {
         return server -> {
             ConnectionPool connectionPool = new BrokerDestination(client, server.port(), NAME).connect(WRITERS, 0, 1);

@@ -28,26 +28,26 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
 
     private final BenchServer server;
     private final String counter;
-    private final PipelinedLoadConnection link;
+    private final PipelinedLoadConnection connection;
     private final byte[] request =
             LoadRequestEncoder.httpRequest("POST", "/api/v1/projects/guard/logs", "text/plain", lines());
-    private final SplittableRandom pauses = new SplittableRandom(0);
+    private final SplittableRandom jitter = new SplittableRandom(0);
     private long sent;
 
-    private LogIngestLoad(BenchServer server, String counter, PipelinedLoadConnection link) {
+    private LogIngestLoad(BenchServer server, String counter, PipelinedLoadConnection connection) {
         this.server = server;
         this.counter = counter;
-        this.link = link;
+        this.connection = connection;
     }
 
-    /** A load whose lines are done when this metric has counted them. */
+    /** Creates a load whose slices complete when the named server counter includes all sent lines. */
     static FixedWorkLoadGenerator.Opener until(String counter) {
         return server -> {
-            PipelinedLoadConnection link = new PipelinedLoadConnection(server.httpPort(), LoadProtocol.HTTP);
-            link.send(LoadRequestEncoder.httpRequest(
+            PipelinedLoadConnection connection = new PipelinedLoadConnection(server.httpPort(), LoadProtocol.HTTP);
+            connection.send(LoadRequestEncoder.httpRequest(
                     "POST", "/api/v1/projects", "application/json", "{\"id\":\"guard\"}"));
-            link.flush();
-            return FixedWorkLoadGenerator.of(new LogIngestLoad(server, counter, link), link);
+            connection.flush();
+            return FixedWorkLoadGenerator.of(new LogIngestLoad(server, counter, connection), connection);
         };
     }
 
@@ -68,8 +68,8 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
 
     @Override
     public long run() throws IOException {
-        link.send(request);
-        link.flush();
+        connection.send(request);
+        connection.flush();
         sent += LINES;
         long start = System.nanoTime();
         do {
@@ -77,10 +77,10 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
             if (waited > TIMEOUT.toNanos()) {
                 throw new MeasurementException(counter + " did not reach " + sent);
             }
-            // Every look costs the server CPU time, so a long wait has few of them. With equal pauses, a build
-            // that is a little slower could need a whole pause more in every slice.
+            // Each poll costs server CPU time, so the interval grows with the wait. Without jitter, a slightly slower
+            // build could lose a whole poll interval in every slice.
             long pause = Math.max(POLL_NANOS, waited / 8);
-            LockSupport.parkNanos(pause / 2 + pauses.nextLong(pause));
+            LockSupport.parkNanos(pause / 2 + jitter.nextLong(pause));
         } while (server.metric(counter) < sent);
         return LINES;
     }

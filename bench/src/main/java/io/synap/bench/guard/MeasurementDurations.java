@@ -5,9 +5,10 @@ import java.time.Duration;
 /**
  * The guard's durations per workload.
  *
- * @param warmUpMax the CPU time of both servers for the warm-up, which ends earlier if the compilers have nothing to do
+ * @param warmUpMax the warm-up budget in CPU time of both servers; the warm-up ends earlier if the JIT compilers
+ *     are idle
  * @param window how long the two builds are compared
- * @param blocksMin how many blocks a window has at least, however long they take
+ * @param blocksMin the minimum number of blocks per window, regardless of their duration
  */
 record MeasurementDurations(Duration warmUpMax, Duration window, int blocksMin) {
     static final MeasurementDurations SHORT =
@@ -19,7 +20,10 @@ record MeasurementDurations(Duration warmUpMax, Duration window, int blocksMin) 
         return new MeasurementDurations(warmUpMax.multipliedBy(factor), window.multipliedBy(factor), blocksMin);
     }
 
-    /** The baseline adds up many steps, so it needs less precision than one of them. */
+    /**
+     * Returns shorter durations for peer comparisons. Baseline drift accumulates over many commits, so detecting it
+     * needs less precision.
+     */
     MeasurementDurations forPeers() {
         return new MeasurementDurations(Duration.ZERO, window.dividedBy(4), blocksMin / 3);
     }

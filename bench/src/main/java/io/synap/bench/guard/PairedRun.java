@@ -10,20 +10,20 @@ import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Compares two running servers. They get short slices of the same work in blocks of the order ABBA, so a load on the
- * machine that grows or falls hits both alike. Confined to one thread.
+ * Compares the cost per operation of two running servers. Both run short slices of identical work, interleaved in ABBA
+ * blocks, so that changing background load affects them equally. Confined to one thread.
  */
 final class PairedRun {
     /** The maximum number of windows. */
-    private static final int WINDOWS = 3;
+    private static final int WINDOWS_MAX = 3;
 
     private static final Duration WARM_UP_STEP = Duration.ofMillis(500);
 
-    /** The warm-up's timeout, as a multiple of its CPU time. */
-    private static final int WARM_UP_STRETCH = 3;
+    /** The wall-clock timeout of the warm-up, as a multiple of its CPU budget. */
+    private static final int WARM_UP_TIMEOUT_FACTOR = 3;
 
-    /** The compilers are done when they need less than this part of the CPU time of the work. */
-    private static final double COMPILING_MAX = 0.15;
+    /** A server is warm when JIT compilation takes less than this fraction of the workload's CPU time. */
+    private static final double JIT_CPU_FRACTION_MAX = 0.15;
 
     /** Reads the CPU time of a server. */
     @FunctionalInterface
@@ -31,13 +31,13 @@ final class PairedRun {
         ThreadCpuSampler.Reading read() throws IOException, InterruptedException;
     }
 
-    /** A server under its load. */
+    /** The load and the CPU meter of one server. */
     record Side(FixedWorkLoadGenerator.Slice slice, Meter cpu) {}
 
-    /** The cost of an operation on the second server as a factor, and the microseconds of CPU on each. */
+    /** The cost ratios of the second server to the first, and each server's CPU microseconds per operation. */
     record Result(CostRatioEstimate cpu, CostRatioEstimate time, double firstMicros, double secondMicros) {}
 
-    /** Nanoseconds for one operation. */
+    /** Workload CPU time, JIT CPU time and wall-clock time, in nanoseconds per operation. */
     private record Cost(double cpu, double compiling, double time) {}
 
     private record Block(Cost first, Cost second) {}
@@ -54,29 +54,32 @@ final class PairedRun {
     }
 
     /**
-     * Warms up and measures. A window that does not rule out a slowdown counts as warm-up, except for the last one,
-     * because the compiler of one server may be behind.
+     * Warms up and measures. A window that does not rule out a slowdown is repeated, up to {@link #WINDOWS_MAX} windows
+     * in total, because JIT compilation may lag on one server.
      */
     Result compare(MeasurementDurations measurementDurations) throws IOException, InterruptedException {
         warmUp(measurementDurations.warmUpMax());
-        Result result = window(measurementDurations);
-        for (int i = 1; i < WINDOWS && (result.cpu().isOpen() || result.time().isSuspect()); i++) {
-            result = window(measurementDurations);
+        Result result = measureWindow(measurementDurations);
+        for (int i = 1; i < WINDOWS_MAX && (result.cpu().isInconclusive() || result.time().isSuspect()); i++) {
+            result = measureWindow(measurementDurations);
         }
         return result;
     }
 
-    /** A busy machine gives the compilers less CPU time in a second, so the limit is on what the servers have got. */
+    /**
+     * Runs the load until JIT compilation settles. The budget is in server CPU time, because compilation takes longer
+     * on a busy machine.
+     */
     private void warmUp(Duration cpuMax) throws IOException, InterruptedException {
-        long deadline = clock.getAsLong() + cpuMax.toNanos() * WARM_UP_STRETCH;
-        long cpuEnd = cpuOfBoth() + cpuMax.toNanos();
-        for (int calm = 0; calm < 2 && cpuOfBoth() < cpuEnd && clock.getAsLong() - deadline < 0; ) {
-            List<Block> blocks = blocks(WARM_UP_STEP, 2);
-            calm = isCompiled(blocks, Block::first) && isCompiled(blocks, Block::second) ? calm + 1 : 0;
+        long deadline = clock.getAsLong() + cpuMax.toNanos() * WARM_UP_TIMEOUT_FACTOR;
+        long cpuEnd = totalCpuNanos() + cpuMax.toNanos();
+        for (int settledSteps = 0; settledSteps < 2 && totalCpuNanos() < cpuEnd && clock.getAsLong() - deadline < 0; ) {
+            List<Block> blocks = runBlocks(WARM_UP_STEP, 2);
+            settledSteps = isCompiled(blocks, Block::first) && isCompiled(blocks, Block::second) ? settledSteps + 1 : 0;
         }
     }
 
-    private long cpuOfBoth() throws IOException, InterruptedException {
+    private long totalCpuNanos() throws IOException, InterruptedException {
         ThreadCpuSampler.Reading a = first.cpu().read();
         ThreadCpuSampler.Reading b = second.cpu().read();
         return a.work() + a.compiling() + b.work() + b.compiling();
@@ -85,11 +88,11 @@ final class PairedRun {
     private static boolean isCompiled(List<Block> blocks, Function<Block, Cost> side) {
         List<Cost> costs = blocks.stream().map(side).toList();
         return costs.stream().mapToDouble(Cost::compiling).sum()
-                < COMPILING_MAX * costs.stream().mapToDouble(Cost::cpu).sum();
+                < JIT_CPU_FRACTION_MAX * costs.stream().mapToDouble(Cost::cpu).sum();
     }
 
-    Result window(MeasurementDurations measurementDurations) throws IOException, InterruptedException {
-        List<Block> blocks = blocks(measurementDurations.window(), measurementDurations.blocksMin());
+    Result measureWindow(MeasurementDurations measurementDurations) throws IOException, InterruptedException {
+        List<Block> blocks = runBlocks(measurementDurations.window(), measurementDurations.blocksMin());
         return new Result(
                 estimate(blocks, block -> block.second().cpu() / block.first().cpu()),
                 estimate(blocks, block -> block.second().time() / block.first().time()),
@@ -101,21 +104,24 @@ final class PairedRun {
         return CostRatioEstimate.of(blocks.stream().mapToDouble(value).toArray());
     }
 
-    private List<Block> blocks(Duration time, int atLeast) throws IOException, InterruptedException {
+    private List<Block> runBlocks(Duration time, int atLeast) throws IOException, InterruptedException {
         List<Block> blocks = new ArrayList<>();
         long start = clock.getAsLong();
         while (blocks.size() < atLeast || clock.getAsLong() - start < time.toNanos()) {
             CostAccumulator a = new CostAccumulator(first);
             CostAccumulator b = new CostAccumulator(second);
-            for (CostAccumulator turn : blocks.size() % 2 == 0 ? List.of(a, b, b, a) : List.of(b, a, a, b)) {
-                turn.slice();
+            for (CostAccumulator accumulator : blocks.size() % 2 == 0 ? List.of(a, b, b, a) : List.of(b, a, a, b)) {
+                accumulator.slice();
             }
             blocks.add(new Block(a.cost(), b.cost()));
         }
         return blocks;
     }
 
-    /** One side in one block. Its CPU time includes what it does in the background during the other's slices. */
+    /**
+     * Accumulates one server's cost over a block. The CPU time includes background work done during the other server's
+     * slices.
+     */
     private final class CostAccumulator {
         private final Side side;
         private final ThreadCpuSampler.Reading before;

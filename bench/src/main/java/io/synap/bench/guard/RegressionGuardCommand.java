@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code bench guard}. */
+/** {@code bench guard}: measures this build against a reference build, and reports regressions in the exit code. */
 @Command(
         name = "guard",
         mixinStandardHelpOptions = true,
@@ -65,13 +65,13 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             names = "--families",
             split = ",",
             paramLabel = "NAME",
-            description = "Measure only these of kv, queue, stream, pubsub, http, ws, logs, persistence, cluster.")
+            description = "The workloads to measure: any of kv, queue, stream, pubsub, http, ws, logs, persistence, cluster.")
     private List<String> names = List.of();
 
     @Option(
             names = "--runs",
             defaultValue = "3",
-            description = "How often a suspect family runs at most; an odd number (default: ${DEFAULT-VALUE}).")
+            description = "The maximum number of runs for a workload with a suspected regression; an odd number (default: ${DEFAULT-VALUE}).")
     private int runs;
 
     @Option(
@@ -112,34 +112,34 @@ public final class RegressionGuardCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<RegressionWorkload> families = families();
-        Path home = SynapHome.find().orElseThrow(() -> usage("the synap launcher was not found: set SYNAP_HOME"));
+        List<RegressionWorkload> workloads = selectWorkloads();
+        Path home = SynapHome.find().orElseThrow(() -> usageError("the synap launcher was not found: set SYNAP_HOME"));
         checkOptions();
         CpuRatioBaseline baseline = baseline(home);
-        try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).closedAtExit()) {
-            Map<String, String> versions = versions(children, families);
+        try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).withShutdownHook()) {
+            Map<String, String> versions = versions(children, workloads);
             String peers = versions.isEmpty() ? "no peers" : String.join(", ", versions.values());
             MachineInfo machine = MachineInfo.describe(peers, workFolder, Clock.systemUTC());
-            BaselineBuildProvider.Build other;
+            BaselineBuildProvider.Build referenceBuild;
             try {
-                other = update && against == null && againstHome == null
+                referenceBuild = update && against == null && againstHome == null
                         ? new BaselineBuildProvider.Build(home, "itself")
-                        : other(home, children);
+                        : referenceBuild(home, children);
             } catch (MeasurementException | IOException | UncheckedIOException e) {
                 notes.add("There is no build to compare with: " + e.getMessage());
                 return publish(new RegressionReport(suite(), "no build", machine, List.of(), notes));
             }
             RegressionVerdict.Rules rules =
-                    new RegressionVerdict.Rules(runs, slowdownMax(home, other), driftMax(baseline, machine));
+                    new RegressionVerdict.Rules(runs, slowdownMax(home, referenceBuild), driftMax(baseline, machine));
             RegressionTrial.Plan plan = new RegressionTrial.Plan(
-                    other.home(),
+                    referenceBuild.home(),
                     home,
                     settings,
                     full ? MeasurementDurations.FULL : MeasurementDurations.SHORT,
                     versions.keySet());
             List<RegressionVerdict> verdicts = measure(
                     new RegressionTrial(plan, workFolder, progress()),
-                    families,
+                    workloads,
                     each -> new RegressionVerdict(
                             each.name(), List.of(), baseline.ratios(each.name(), versions), each.rules(rules)));
             if (update) {
@@ -147,16 +147,16 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             } else {
                 noteMissingRatios(verdicts);
             }
-            return publish(new RegressionReport(suite(), other.name(), machine, verdicts, notes));
+            return publish(new RegressionReport(suite(), referenceBuild.name(), machine, verdicts, notes));
         }
     }
 
-    private List<RegressionWorkload> families() {
-        List<String> known =
+    private List<RegressionWorkload> selectWorkloads() {
+        List<String> validNames =
                 RegressionWorkload.ALL.stream().map(RegressionWorkload::name).toList();
         for (String name : names) {
-            if (!known.contains(name)) {
-                throw usage("unknown family " + name + "; the families are " + known);
+            if (!validNames.contains(name)) {
+                throw usageError("unknown family " + name + "; the families are " + validNames);
             }
         }
         return RegressionWorkload.ALL.stream()
@@ -168,21 +168,21 @@ public final class RegressionGuardCommand implements Callable<Integer> {
 
     private void checkOptions() throws IOException {
         if (runs < 1 || runs > RUNS_MAX || runs % 2 == 0) {
-            throw usage("--runs must be an odd number from 1 to " + RUNS_MAX);
+            throw usageError("--runs must be an odd number from 1 to " + RUNS_MAX);
         }
         if (against != null && againstHome != null) {
-            throw usage("give either --against or --against-home");
+            throw usageError("give either --against or --against-home");
         }
         if (againstHome != null && !Files.isExecutable(againstHome.resolve("synap"))) {
-            throw usage(againstHome + " does not contain the launcher synap");
+            throw usageError(againstHome + " does not contain the launcher synap");
         }
-        if (update && (!settings.isEmpty() || !ExecutableFinder.installed(RedisLauncher.PROGRAM))) {
-            throw usage("--update-baseline needs " + RedisLauncher.PROGRAM + ", and the default settings");
+        if (update && (!settings.isEmpty() || !ExecutableFinder.isInstalled(RedisLauncher.PROGRAM))) {
+            throw usageError("--update-baseline needs " + RedisLauncher.PROGRAM + ", and the default settings");
         }
         for (Path file :
                 Stream.of(json, markdown, baselineFile).filter(Objects::nonNull).toList()) {
             if (Files.isDirectory(file)) {
-                throw usage(file + " is a folder");
+                throw usageError(file + " is a folder");
             }
             Files.createDirectories(file.toAbsolutePath().resolve("..").normalize());
         }
@@ -193,41 +193,41 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             return CpuRatioBaseline.read(
                     Objects.requireNonNullElse(baselineFile, home.resolve("bench/baseline.json")), suite());
         } catch (MeasurementException e) {
-            throw usage(String.valueOf(e.getMessage()));
+            throw usageError(String.valueOf(e.getMessage()));
         }
     }
 
-    /** The versions of the installed rivals, by their names. The short suite has only Redis. */
-    private Map<String, String> versions(ChildProcessRegistry children, List<RegressionWorkload> families)
+    /** Returns the versions of the installed peers, keyed by name. The short suite uses only Redis. */
+    private Map<String, String> versions(ChildProcessRegistry children, List<RegressionWorkload> workloads)
             throws IOException, InterruptedException {
         Map<String, String> versions = new TreeMap<>();
         Set<String> seen = new HashSet<>();
-        for (RegressionWorkload family : settings.isEmpty() ? families : List.<RegressionWorkload>of()) {
-            for (RegressionWorkload.BaselinePeer rival :
-                    full ? family.rivals() : family.rivals().subList(0, 1)) {
-                if (!seen.add(rival.name())) {
+        for (RegressionWorkload workload : settings.isEmpty() ? workloads : List.<RegressionWorkload>of()) {
+            for (RegressionWorkload.BaselinePeer peer :
+                    full ? workload.rivals() : workload.rivals().subList(0, 1)) {
+                if (!seen.add(peer.name())) {
                     continue;
                 }
-                Optional<BenchServerProvider> source = family.setup().peer(children, rival.name());
+                Optional<BenchServerProvider> source = workload.setup().peer(children, peer.name());
                 if (source.isPresent()) {
-                    versions.put(rival.name(), source.get().version());
+                    versions.put(peer.name(), source.get().version());
                 } else {
-                    notes.add(rival.name() + " is not installed, so the ratios to it are not checked.");
+                    notes.add(peer.name() + " is not installed, so the ratios to it are not checked.");
                 }
             }
         }
         return versions;
     }
 
-    private BaselineBuildProvider.Build other(Path home, ChildProcessRegistry children)
+    private BaselineBuildProvider.Build referenceBuild(Path home, ChildProcessRegistry children)
             throws IOException, InterruptedException {
         return againstHome != null
                 ? new BaselineBuildProvider.Build(againstHome.toAbsolutePath(), againstHome.toString())
                 : new BaselineBuildProvider(home, children, progress()).of(Optional.ofNullable(against));
     }
 
-    private RegressionSeverity slowdownMax(Path home, BaselineBuildProvider.Build other) {
-        if (againstHome == null && other.home().equals(home)) {
+    private RegressionSeverity slowdownMax(Path home, BaselineBuildProvider.Build referenceBuild) {
+        if (againstHome == null && referenceBuild.home().equals(home)) {
             notes.add("Both servers have the same sources, so the factors show only the noise of this machine.");
             return RegressionSeverity.FINE;
         }
@@ -238,7 +238,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         if (update || baseline.machine().isEmpty()) {
             return RegressionSeverity.FINE;
         }
-        if (!baseline.machine().get().equals(CpuRatioBaseline.kind(machine))) {
+        if (!baseline.machine().get().equals(CpuRatioBaseline.machineType(machine))) {
             notes.add("The baseline is not judged, because it is from another kind of machine: "
                     + baseline.machine().get());
             return RegressionSeverity.FINE;
@@ -260,23 +260,23 @@ public final class RegressionGuardCommand implements Callable<Integer> {
 
     private List<RegressionVerdict> measure(
             RegressionTrial trial,
-            List<RegressionWorkload> families,
-            Function<RegressionWorkload, RegressionVerdict> empty)
+            List<RegressionWorkload> workloads,
+            Function<RegressionWorkload, RegressionVerdict> initialVerdict)
             throws InterruptedException {
         List<RegressionVerdict> verdicts =
-                new ArrayList<>(families.stream().map(empty).toList());
+                new ArrayList<>(workloads.stream().map(initialVerdict).toList());
         for (int run = 1; run <= runs; run++) {
-            List<String> open = verdicts.stream()
-                    .filter(each -> update || each.isOpen())
+            List<String> undecided = verdicts.stream()
+                    .filter(each -> update || each.isUndecided())
                     .map(RegressionVerdict::family)
                     .toList();
-            if (open.isEmpty()) {
+            if (undecided.isEmpty()) {
                 break;
             }
-            progress().println("run " + run + ": " + String.join(", ", open));
+            progress().println("run " + run + ": " + String.join(", ", undecided));
             progress().flush();
             Map<String, RegressionTrialResult> results = trial.run(
-                    families.stream().filter(each -> open.contains(each.name())).toList());
+                    workloads.stream().filter(each -> undecided.contains(each.name())).toList());
             verdicts.replaceAll(each -> Optional.ofNullable(results.get(each.family()))
                     .map(each::with)
                     .orElse(each));
@@ -304,7 +304,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         return spec.commandLine().getErr();
     }
 
-    private ParameterException usage(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 }

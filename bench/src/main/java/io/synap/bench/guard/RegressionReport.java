@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 record RegressionReport(
         String suite, String against, MachineInfo machine, List<RegressionVerdict> verdicts, List<String> notes) {
-    /** The exit code if no family could be compared with another build. */
+    /** The exit code if no workload could be compared with the reference build. */
     static final int NOT_COMPARED = 5;
 
     private static final int REASON_CHARACTERS_MAX = 500;
@@ -77,18 +77,18 @@ record RegressionReport(
     String markdown() {
         StringBuilder text = new StringBuilder("### " + title() + "\n\n");
         text.append("Against ")
-                .append(code(against))
+                .append(codeSpan(against))
                 .append(". A factor of 1.30 means 1.3 times the cost of an operation.\n\n");
         text.append("| ").append(String.join(" | ", HEADER)).append(" |\n|---|--:|--:|---|---|---|---|\n");
         verdicts.forEach(verdict ->
                 text.append("| ").append(String.join(" | ", cells(verdict))).append(" |\n"));
         text.append('\n');
-        remarks().forEach(remark -> text.append("- ").append(code(remark)).append('\n'));
-        return text + "- " + code(machine.line()) + "\n";
+        remarks().forEach(remark -> text.append("- ").append(codeSpan(remark)).append('\n'));
+        return text + "- " + codeSpan(machine.line()) + "\n";
     }
 
-    /** Names of branches and the output of servers must not become links, mentions or HTML. */
-    private static String code(String text) {
+    /** Wraps text in a code span, so that branch names and server output cannot render as links, mentions or HTML. */
+    private static String codeSpan(String text) {
         return "`" + text.replace('`', '\'').replaceAll("\\s+", " ") + "`";
     }
 
@@ -108,10 +108,10 @@ record RegressionReport(
         List<PairedRun.Result> results = verdict.measured().stream()
                 .map(RegressionTrialResult.Measured::builds)
                 .toList();
-        List<String> rivals = new ArrayList<>();
+        List<String> peerRatios = new ArrayList<>();
         verdict.ratios().forEach((name, ratio) -> {
             Double stored = verdict.stored().get(name);
-            rivals.add(number(ratio) + " × " + name + (stored == null ? "" : " (baseline " + number(stored) + ")"));
+            peerRatios.add(number(ratio) + " × " + name + (stored == null ? "" : " (baseline " + number(stored) + ")"));
         });
         return List.of(
                 verdict.family(),
@@ -119,7 +119,7 @@ record RegressionReport(
                 median(results, PairedRun.Result::secondMicros),
                 factors(results, PairedRun.Result::cpu),
                 factors(results, PairedRun.Result::time),
-                String.join(", ", rivals),
+                String.join(", ", peerRatios),
                 result(verdict));
     }
 
@@ -137,24 +137,24 @@ record RegressionReport(
 
     private static String factors(
             List<PairedRun.Result> results, Function<PairedRun.Result, CostRatioEstimate> measure) {
-        return results.stream().map(measure).map(RegressionReport::show).collect(Collectors.joining(", "));
+        return results.stream().map(measure).map(RegressionReport::formatEstimate).collect(Collectors.joining(", "));
     }
 
     private static String number(double value) {
         return String.format(Locale.ROOT, value < 1 ? "%.3f" : "%.2f", value);
     }
 
-    private static String show(CostRatioEstimate estimate) {
+    private static String formatEstimate(CostRatioEstimate estimate) {
         return String.format(Locale.ROOT, "%.2f (%.2f-%.2f)", estimate.factor(), estimate.low(), estimate.high());
     }
 
-    /** One line about a run. */
+    /** Summarizes a run in one line. */
     static String describe(RegressionTrialResult run) {
         return switch (run) {
             case RegressionTrialResult.Measured(PairedRun.Result builds, var _) ->
-                "CPU " + show(builds.cpu()) + ", time " + show(builds.time());
-            case RegressionTrialResult.Failed(boolean ours, String reason) ->
-                (ours ? "this build failed: " : "the other build failed: ")
+                "CPU " + formatEstimate(builds.cpu()) + ", time " + formatEstimate(builds.time());
+            case RegressionTrialResult.Failed(boolean isCurrentBuild, String reason) ->
+                (isCurrentBuild ? "this build failed: " : "the other build failed: ")
                         + reason.substring(0, Math.min(reason.length(), REASON_CHARACTERS_MAX));
         };
     }
@@ -182,14 +182,14 @@ record RegressionReport(
 
     private static void write(RegressionTrialResult run, ObjectNode node) {
         switch (run) {
-            case RegressionTrialResult.Measured(PairedRun.Result builds, Map<String, CostRatioEstimate> rivals) -> {
+            case RegressionTrialResult.Measured(PairedRun.Result builds, Map<String, CostRatioEstimate> peerRatios) -> {
                 node.put("cpu_micros_before", builds.firstMicros()).put("cpu_micros_now", builds.secondMicros());
                 node.set("cpu", JSON.valueToTree(builds.cpu()));
                 node.set("time", JSON.valueToTree(builds.time()));
-                node.set("peers", JSON.valueToTree(rivals));
+                node.set("peers", JSON.valueToTree(peerRatios));
             }
-            case RegressionTrialResult.Failed(boolean ours, String reason) ->
-                node.put(ours ? "failed" : "other_build_failed", reason);
+            case RegressionTrialResult.Failed(boolean isCurrentBuild, String reason) ->
+                node.put(isCurrentBuild ? "failed" : "other_build_failed", reason);
         }
     }
 

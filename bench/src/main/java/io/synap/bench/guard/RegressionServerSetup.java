@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The server setup. Families with the same setup share them. */
+/** The server configurations of the guard. Workloads with the same setup share their servers. */
 enum RegressionServerSetup {
-    /** The search index of logs pauses for lack of space, because it works in bursts that are longer than a slice. */
+    /** No persistence. An unreachable free-space minimum pauses log indexing, whose bursts last longer than a slice. */
     MEMORY(BenchPersistenceMode.NONE, "logs.index_free_bytes_min=64tb"),
     DURABLE(BenchPersistenceMode.EVERYSEC),
     CLUSTER(BenchPersistenceMode.ALWAYS);
@@ -31,20 +31,20 @@ enum RegressionServerSetup {
         this.settings = List.of(settings);
     }
 
-    /** The settings from the command line come last, so they win. */
-    BenchServerProvider source(ChildProcessRegistry children, Path home, List<String> asked) {
-        List<String> all = Stream.concat(settings.stream(), asked.stream()).toList();
+    /** Creates the launcher of a build. Command-line settings override those of the setup. */
+    BenchServerProvider source(ChildProcessRegistry children, Path home, List<String> overrides) {
+        List<String> all = Stream.concat(settings.stream(), overrides.stream()).toList();
         return this == CLUSTER
                 ? new SynapClusterLauncher(children, home, all, MEMBERS)
                 : new SynapLauncher(children, home, all);
     }
 
-    /** Empty if the peer is not installed. */
+    /** Returns the launcher of a peer; empty if the peer is not installed. */
     Optional<BenchServerProvider> peer(ChildProcessRegistry children, String name) {
-        return CompetitorSelection.parse(List.of("auto")).source(name, children, this == CLUSTER ? MEMBERS : 1);
+        return CompetitorSelection.parse(List.of("auto")).provider(name, children, this == CLUSTER ? MEMBERS : 1);
     }
 
-    /** No server uses a start-up cache, because one build may lack it, and its profiles change what is compiled. */
+    /** Disables the AOT cache, because one build may lack it and its profiles affect JIT compilation. */
     ServerLaunchOptions options(Path folder) {
         return ServerLaunchOptions.of(persistence, folder).withJavaOption("-XX:AOTMode=off");
     }

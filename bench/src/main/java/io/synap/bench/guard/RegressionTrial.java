@@ -23,10 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-/** Starts both builds, measures some families, and stops the builds. Confined to the measuring thread. */
+/**
+ * Starts the current and the reference build, measures the given workloads, and stops both. Confined to the measuring
+ * thread.
+ */
 final class RegressionTrial {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration FAMILY_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration WORKLOAD_TIMEOUT = Duration.ofMinutes(10);
 
     /**
      * A trial's input.
@@ -36,7 +39,7 @@ final class RegressionTrial {
      */
     record Plan(Path before, Path now, List<String> settings, MeasurementDurations measurementDurations, Set<String> rivals) {}
 
-    /** A failure of the other build, which says nothing about this one. */
+    /** A failure of the reference build, which does not count against the current build. */
     private static final class OtherBuildException extends IOException {
         OtherBuildException(Exception cause) {
             super(cause.getMessage(), cause);
@@ -58,8 +61,8 @@ final class RegressionTrial {
     private final Path workFolder;
     private final PrintWriter progress;
 
-    /** Tells which build has not answered, if a load does not end. Its thread writes this. */
-    private volatile boolean waitsForOther;
+    /** Attributes a timeout to the build that hangs. Written by the load thread. */
+    private volatile boolean waitingForReference;
 
     RegressionTrial(Plan plan, Path workFolder, PrintWriter progress) {
         this.plan = plan;
@@ -67,36 +70,36 @@ final class RegressionTrial {
         this.progress = progress;
     }
 
-    /** The runs by the names of the families. */
-    Map<String, RegressionTrialResult> run(List<RegressionWorkload> families) throws InterruptedException {
+    /** Measures the workloads, and returns the results keyed by workload name. */
+    Map<String, RegressionTrialResult> run(List<RegressionWorkload> workloads) throws InterruptedException {
         Map<String, RegressionTrialResult> runs = new LinkedHashMap<>();
         for (RegressionServerSetup setup : RegressionServerSetup.values()) {
-            List<RegressionWorkload> some =
-                    families.stream().filter(each -> each.setup() == setup).toList();
-            if (!some.isEmpty()) {
-                run(setup, some, runs);
+            List<RegressionWorkload> setupWorkloads =
+                    workloads.stream().filter(each -> each.setup() == setup).toList();
+            if (!setupWorkloads.isEmpty()) {
+                run(setup, setupWorkloads, runs);
             }
         }
         return runs;
     }
 
     private void run(
-            RegressionServerSetup setup, List<RegressionWorkload> families, Map<String, RegressionTrialResult> runs)
+            RegressionServerSetup setup, List<RegressionWorkload> workloads, Map<String, RegressionTrialResult> runs)
             throws InterruptedException {
-        try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).closedAtExit()) {
+        try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).withShutdownHook()) {
             Running now = launch(children, setup.source(children, plan.now(), plan.settings()), setup);
             Running before =
-                    ofOther(() -> launch(children, setup.source(children, plan.before(), plan.settings()), setup));
+                    onReferenceBuild(() -> launch(children, setup.source(children, plan.before(), plan.settings()), setup));
             var _ = now.ready();
-            var _ = ofOther(before::ready);
-            for (RegressionWorkload family : families) {
-                RegressionTrialResult run = inTime(() -> measure(children, family, before, now));
-                runs.put(family.name(), run);
-                progress.println("  " + family.name() + ": " + RegressionReport.describe(run));
+            var _ = onReferenceBuild(before::ready);
+            for (RegressionWorkload workload : workloads) {
+                RegressionTrialResult run = runWithTimeout(() -> measure(children, workload, before, now));
+                runs.put(workload.name(), run);
+                progress.println("  " + workload.name() + ": " + RegressionReport.describe(run));
                 progress.flush();
             }
         } catch (IOException | MeasurementException e) {
-            families.forEach(family -> runs.putIfAbsent(family.name(), failed(e)));
+            workloads.forEach(workload -> runs.putIfAbsent(workload.name(), failed(e)));
         }
     }
 
@@ -113,81 +116,87 @@ final class RegressionTrial {
         return new Running(server, new ThreadCpuSampler(processes));
     }
 
-    /** The loads have no timeouts of their own, and a build may never answer. */
-    private RegressionTrialResult inTime(Callable<RegressionTrialResult> measurement)
+    /**
+     * Runs a measurement with a timeout, because a build may hang and the load generators have no timeouts of their
+     * own.
+     */
+    private RegressionTrialResult runWithTimeout(Callable<RegressionTrialResult> measurement)
             throws OtherBuildException, InterruptedException {
         FutureTask<RegressionTrialResult> task = new FutureTask<>(measurement);
         Thread.ofPlatform().daemon().name("load").start(task);
         try {
-            return task.get(FAMILY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            return task.get(WORKLOAD_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             return failed(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
-            MeasurementException late = new MeasurementException(
-                    "the load did not end within " + FAMILY_TIMEOUT.toMinutes() + " minutes", e);
-            if (waitsForOther) {
-                throw new OtherBuildException(late);
+            MeasurementException timeout = new MeasurementException(
+                    "the load did not end within " + WORKLOAD_TIMEOUT.toMinutes() + " minutes", e);
+            if (waitingForReference) {
+                throw new OtherBuildException(timeout);
             }
-            throw late;
+            throw timeout;
         } finally {
             task.cancel(true);
         }
     }
 
     private RegressionTrialResult measure(
-            ChildProcessRegistry children, RegressionWorkload family, Running before, Running now)
+            ChildProcessRegistry children, RegressionWorkload workload, Running before, Running now)
             throws IOException, InterruptedException {
-        MeasurementDurations measurementDurations = plan.measurementDurations().times(family.timeFactor());
-        try (FixedWorkLoadGenerator ours = family.load().open(now.server());
-                FixedWorkLoadGenerator theirs = ofOther(() -> family.load().open(before.server()))) {
-            PairedRun.Side side = new PairedRun.Side(ours.slice(), now.cpu()::read);
-            // It is read first, so a kernel without CPU times is no failure of this build either.
+        MeasurementDurations measurementDurations = plan.measurementDurations().times(workload.timeFactor());
+        try (FixedWorkLoadGenerator currentLoad = workload.load().open(now.server());
+                FixedWorkLoadGenerator referenceLoad = onReferenceBuild(() -> workload.load().open(before.server()))) {
+            PairedRun.Side side = new PairedRun.Side(currentLoad.slice(), now.cpu()::read);
+            // The reference build is sampled first, so a kernel without thread CPU times does not count against the
+            // current build.
             PairedRun.Side other =
-                    new PairedRun.Side(() -> ofOther(theirs.slice()::run), () -> ofOther(before.cpu()::read));
+                    new PairedRun.Side(() -> onReferenceBuild(referenceLoad.slice()::run), () -> onReferenceBuild(before.cpu()::read));
             PairedRun.Result builds = new PairedRun(other, side, System::nanoTime).compare(measurementDurations);
             Map<String, CostRatioEstimate> rivals = new TreeMap<>();
-            for (RegressionWorkload.BaselinePeer rival : family.rivals()) {
-                if (plan.rivals().contains(rival.name())) {
-                    beside(children, family, rival, side).ifPresent(ratio -> rivals.put(rival.name(), ratio));
+            for (RegressionWorkload.BaselinePeer peer : workload.rivals()) {
+                if (plan.rivals().contains(peer.name())) {
+                    compareWithPeer(children, workload, peer, side).ifPresent(ratio -> rivals.put(peer.name(), ratio));
                 }
             }
             return new RegressionTrialResult.Measured(builds, rivals);
         }
     }
 
-    /** Empty if the rival fails, because the comparison of the builds is valid without it. */
-    private Optional<CostRatioEstimate> beside(
+    /**
+     * Measures the CPU ratio to a peer. Returns empty if the peer fails, because the build comparison remains valid.
+     */
+    private Optional<CostRatioEstimate> compareWithPeer(
             ChildProcessRegistry children,
-            RegressionWorkload family,
-            RegressionWorkload.BaselinePeer rival,
-            PairedRun.Side ours)
+            RegressionWorkload workload,
+            RegressionWorkload.BaselinePeer peer,
+            PairedRun.Side synapSide)
             throws InterruptedException {
         try {
             Running running = launch(
                             children,
-                            family.setup().peer(children, rival.name()).orElseThrow(),
-                            family.setup())
+                            workload.setup().peer(children, peer.name()).orElseThrow(),
+                            workload.setup())
                     .ready();
             try (BenchServer server = running.server();
-                    FixedWorkLoadGenerator load = rival.load().open(server)) {
+                    FixedWorkLoadGenerator load = peer.load().open(server)) {
                 PairedRun pairedRun =
-                        new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), ours, System::nanoTime);
-                return Optional.of(pairedRun.window(plan.measurementDurations().forPeers()).cpu());
+                        new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), synapSide, System::nanoTime);
+                return Optional.of(pairedRun.measureWindow(plan.measurementDurations().forPeers()).cpu());
             }
         } catch (IOException | RuntimeException e) {
-            progress.println("  " + family.name() + " was not measured beside " + rival.name() + ": " + e.getMessage());
+            progress.println("  " + workload.name() + " was not measured beside " + peer.name() + ": " + e.getMessage());
             return Optional.empty();
         }
     }
 
-    private <T> T ofOther(Step<T> step) throws OtherBuildException, InterruptedException {
-        waitsForOther = true;
+    private <T> T onReferenceBuild(Step<T> step) throws OtherBuildException, InterruptedException {
+        waitingForReference = true;
         try {
             return step.run();
         } catch (IOException | RuntimeException e) {
             throw new OtherBuildException(e);
         } finally {
-            waitsForOther = false;
+            waitingForReference = false;
         }
     }
 

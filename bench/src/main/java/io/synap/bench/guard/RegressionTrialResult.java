@@ -4,9 +4,13 @@ import java.util.Map;
 
 /** The result of one trial for one workload. */
 sealed interface RegressionTrialResult {
-    /** @param rivals by their names, the CPU time of this build for an operation as a factor of theirs */
+    /**
+     * A completed measurement.
+     *
+     * @param rivals the ratio of this build's CPU time per operation to each peer's, keyed by peer name
+     */
     record Measured(PairedRun.Result builds, Map<String, CostRatioEstimate> rivals) implements RegressionTrialResult {}
 
-    /** @param ours whether this build has failed, and not the other one */
+    /** A failed measurement. @param ours true if the current build failed, false if the reference build did */
     record Failed(boolean ours, String reason) implements RegressionTrialResult {}
 }

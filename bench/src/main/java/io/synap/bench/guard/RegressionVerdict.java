@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The trial results of a workload, and whether it has regressed. Each measure has its own vote: a severity holds if
- * most of the allowed runs reach it.
+ * The trial results of a workload, and whether it has regressed. Each metric is judged separately: a severity applies
+ * if a majority of the allowed runs reach it.
  *
- * @param stored the ratios of the baseline, by the names of the rivals
+ * @param stored the baseline ratios, keyed by peer name
  */
 record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<String, Double> stored, Rules rules) {
     /**
@@ -28,7 +28,7 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
      */
     record Rules(int runsMax, RegressionSeverity slowdownMax, RegressionSeverity driftMax) {}
 
-    /** One way to look at a run; empty if the run does not have it. */
+    /** Extracts one cost ratio from a run (empty if the run lacks it), and caps the severity that it can cause. */
     private record Measure(
             Function<RegressionTrialResult.Measured, Optional<CostRatioEstimate>> estimate, RegressionSeverity max) {}
 
@@ -44,18 +44,18 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
                 .toList();
     }
 
-    /** Whether the family needs another run. */
-    boolean isOpen() {
+    /** Whether the workload needs another run. */
+    boolean isUndecided() {
         if (runs.size() >= rules.runsMax()) {
             return false;
         }
         boolean failed = measured().size() < runs.size();
         return runs.isEmpty()
                 || (failed && failures() < majority())
-                || Stream.concat(slowdowns(), drifts()).anyMatch(this::isOpen);
+                || Stream.concat(slowdowns(), drifts()).anyMatch(this::isUndecided);
     }
 
-    private boolean isOpen(Measure measure) {
+    private boolean isUndecided(Measure measure) {
         List<CostRatioEstimate> estimates = estimates(measure);
         if (measure.max().compareTo(RegressionSeverity.FAILURE) < 0
                 || estimates.stream().noneMatch(CostRatioEstimate::isSuspect)) {
@@ -66,7 +66,7 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         return Collections.max(votes.values()) < majority();
     }
 
-    /** The severity against the other build. A load that this build does not survive is a failure. */
+    /** The severity against the reference build. It is a failure if the current build fails in a majority of runs. */
     RegressionSeverity slowdown() {
         return failures() >= majority() ? RegressionSeverity.FAILURE : worst(slowdowns());
     }
@@ -80,16 +80,16 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         return Collections.max(List.of(slowdown(), drift()));
     }
 
-    /** By the names of the rivals, the median of the runs' ratios. */
+    /** Returns the median CPU ratio over all runs, keyed by peer name. */
     Map<String, Double> ratios() {
-        Map<String, List<Double>> all = new TreeMap<>();
+        Map<String, List<Double>> ratiosByPeer = new TreeMap<>();
         for (RegressionTrialResult.Measured run : measured()) {
             run.rivals()
                     .forEach((name, ratio) ->
-                            all.computeIfAbsent(name, _ -> new ArrayList<>()).add(ratio.factor()));
+                            ratiosByPeer.computeIfAbsent(name, _ -> new ArrayList<>()).add(ratio.factor()));
         }
         Map<String, Double> medians = new TreeMap<>();
-        all.forEach((name, ratios) ->
+        ratiosByPeer.forEach((name, ratios) ->
                 medians.put(name, new BenchSamples(ratios).median().orElseThrow()));
         return medians;
     }
@@ -122,15 +122,15 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
     }
 
     private RegressionSeverity majoritySeverity(Measure measure) {
-        // What can only warn causes no further runs, so the runs that exist decide.
-        int needed = measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
-        RegressionSeverity agreed = estimates(measure).stream()
+        // A warning-only metric triggers no reruns, so a majority of the existing runs decides.
+        int votesNeeded = measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
+        RegressionSeverity majorityVote = estimates(measure).stream()
                 .map(CostRatioEstimate::severity)
                 .sorted(Comparator.reverseOrder())
-                .skip(needed - 1L)
+                .skip(votesNeeded - 1L)
                 .findFirst()
                 .orElse(RegressionSeverity.FINE);
-        return Collections.min(List.of(agreed, measure.max()));
+        return Collections.min(List.of(majorityVote, measure.max()));
     }
 
     private long failures() {

@@ -12,8 +12,9 @@ import java.util.List;
 /**
  * A workload of the regression guard.
  *
- * @param timeFactor by how much the times of a {@link MeasurementDurations} are multiplied, for long slices or much code to compile
- * @param rivals the servers for the baseline; Redis is the first
+ * @param timeFactor multiplies the {@link MeasurementDurations}, for workloads with long slices or a long JIT
+ *     warm-up
+ * @param rivals the peers for the baseline ratios, with Redis first
  */
 record RegressionWorkload(
         String name,
@@ -23,18 +24,14 @@ record RegressionWorkload(
         List<BaselinePeer> rivals) {
     private static final int SET_PERCENT = 20;
 
-    /**
-     * A peer by its name in the catalogue, and its load.
-     *
-     * @param alike whether its load is the counterpart of the family's
-     */
+    /** A peer's catalog name and its load. @param alike whether that load is equivalent to Synap's */
     record BaselinePeer(String name, FixedWorkLoadGenerator.Opener load, boolean alike) {
         BaselinePeer(String name, FixedWorkLoadGenerator.Opener load) {
             this(name, load, true);
         }
     }
 
-    /** Where Redis has no counterpart of a load, its SET and GET are the unit. */
+    /** The reference for workloads without a Redis equivalent: SET and GET on Redis. */
     private static final BaselinePeer REDIS_KEYS =
             new BaselinePeer(RedisLauncher.NAME, LoadGeneratorFactory.keys(SET_PERCENT), false);
 
@@ -77,15 +74,18 @@ record RegressionWorkload(
                                     LoadGeneratorFactory.writes(
                                             new KeyWriteBenchClient(KvBenchConnection.Protocol.ETCD))))));
 
-    /** A busy machine slows different loads by different factors, so their ratio counts less than that of equal loads. */
-    RegressionVerdict.Rules rules(RegressionVerdict.Rules ofSuite) {
+    /**
+     * Lowers the maximum drift severity if a peer runs a different load, because a busy machine slows different loads
+     * by different factors.
+     */
+    RegressionVerdict.Rules rules(RegressionVerdict.Rules suiteRules) {
         if (rivals.stream().allMatch(BaselinePeer::alike)) {
-            return ofSuite;
+            return suiteRules;
         }
-        RegressionSeverity driftMax = ofSuite.driftMax().compareTo(RegressionSeverity.WARNING) > 0
+        RegressionSeverity driftMax = suiteRules.driftMax().compareTo(RegressionSeverity.WARNING) > 0
                 ? RegressionSeverity.WARNING
                 : RegressionSeverity.FINE;
-        return new RegressionVerdict.Rules(ofSuite.runsMax(), ofSuite.slowdownMax(), driftMax);
+        return new RegressionVerdict.Rules(suiteRules.runsMax(), suiteRules.slowdownMax(), driftMax);
     }
 
     private static RegressionWorkload inMemory(

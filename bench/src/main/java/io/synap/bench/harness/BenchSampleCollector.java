@@ -15,12 +15,18 @@ import java.util.Map;
 
 /** Collects the samples of one metric for each server, round by round. Confined to the measuring thread. */
 public final class BenchSampleCollector {
-    /** The servers that Synap is shown beside. */
+    /** Selects the servers that Synap is compared with. */
     enum Comparison {
         NONE,
-        /** Redis under the metric's own id, and each server that stands in for it under an id with its name. */
+        /**
+         * Compares with Redis under the metric's own id, and with each Redis-compatible server under an id that
+         * includes its name.
+         */
         REDIS,
-        /** Each other server under an id with its name: {@code queue.everysec.rabbitmq-quorum.throughput}. */
+        /**
+         * Compares with each peer under an id that includes its name:
+         * {@code queue.everysec.rabbitmq-quorum.throughput}.
+         */
         PEERS
     }
 
@@ -58,7 +64,7 @@ public final class BenchSampleCollector {
     public void add(String server, double value) {
         byServer.computeIfAbsent(server, _ -> new ArrayList<>()).add(value);
     }
-    /** The median of samples that must exist. */
+    /** Returns the median of a server's samples, and fails if it has none. */
     public double median(String server) {
         return series(server)
                 .median()
@@ -72,7 +78,7 @@ public final class BenchSampleCollector {
             if (comparison != Comparison.NONE
                     && !peer.equals(SynapLauncher.NAME)
                     && !(redis && peer.equals(RedisLauncher.NAME))) {
-                metrics.add(beside(peer, redis));
+                metrics.add(peerMetric(peer, redis));
             }
         }
         if (redis && (metrics.isEmpty() || byServer.containsKey(RedisLauncher.NAME))) {
@@ -81,19 +87,19 @@ public final class BenchSampleCollector {
         return metrics.isEmpty() ? List.of(metric(id, id, "", BenchSamples.NONE)) : metrics;
     }
 
-    private BenchmarkMetric beside(String peer, boolean redis) {
-        int last = id.lastIndexOf('.');
-        String full = id.substring(0, last) + '.' + BenchmarkTarget.id(peer) + id.substring(last);
-        // The targets beside Redis also apply beside Valkey.
-        String ofRedis = redis ? id : full.replace(".valkey", ".redis");
-        String targetId = BenchmarkTarget.id(peer).startsWith("valkey") ? ofRedis : full;
+    private BenchmarkMetric peerMetric(String peer, boolean redis) {
+        int lastDot = id.lastIndexOf('.');
+        String full = id.substring(0, lastDot) + '.' + BenchmarkTarget.id(peer) + id.substring(lastDot);
+        // Performance targets defined against Redis also apply to Valkey.
+        String redisMetricId = redis ? id : full.replace(".valkey", ".redis");
+        String targetId = BenchmarkTarget.id(peer).startsWith("valkey") ? redisMetricId : full;
         return metric(full, targetId, redis ? BenchServerProvider.title(peer) : peer, series(peer));
     }
 
-    private BenchmarkMetric metric(String fullId, String targetId, String peer, BenchSamples theirs) {
+    private BenchmarkMetric metric(String fullId, String targetId, String peer, BenchSamples peerSamples) {
         PerformanceTarget target = PerformanceTargets.of(targetId);
-        BenchSamples ours = series(SynapLauncher.NAME);
-        return new BenchmarkMetric(fullId, title, unit, metricDirection, target, guarded, ours, peer, theirs);
+        BenchSamples synapSamples = series(SynapLauncher.NAME);
+        return new BenchmarkMetric(fullId, title, unit, metricDirection, target, guarded, synapSamples, peer, peerSamples);
     }
 
     private BenchSamples series(String server) {

@@ -30,8 +30,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The settings, the servers and the results of one row. It stops the servers and deletes their data when the row ends.
- * Metrics are shown in the order of their first use. Confined to the measuring thread.
+ * The context of one benchmark scenario (a "row" of a suite): its settings, servers and results. When the scenario
+ * ends, the servers are stopped and their data is deleted. Metrics are reported in order of first use. Confined to the
+ * measuring thread.
  */
 public final class BenchmarkEnvironment {
     public static final Duration READY_TIMEOUT = Duration.ofMinutes(5);
@@ -47,8 +48,8 @@ public final class BenchmarkEnvironment {
     }
 
     private final ChildProcessRegistry children;
-    private final BenchServerProvider ours;
-    private final List<BenchServerProvider> theirs;
+    private final BenchServerProvider synap;
+    private final List<BenchServerProvider> peers;
     private final BenchWorkloadSettings settings;
     private final PrintWriter progress;
     private final ResourceFootprintRecorder footprints;
@@ -57,23 +58,23 @@ public final class BenchmarkEnvironment {
     private final Map<String, BenchSampleCollector> metrics = new LinkedHashMap<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final List<LineChartData> curves = new ArrayList<>();
-    private Optional<String> turn = Optional.empty();
+    private Optional<String> activeServer = Optional.empty();
 
     public BenchmarkEnvironment(
             ChildProcessRegistry children,
-            BenchServerProvider ours,
-            List<BenchServerProvider> theirs,
+            BenchServerProvider synap,
+            List<BenchServerProvider> peers,
             BenchWorkloadSettings settings,
             PrintWriter progress) {
         this.children = children;
-        this.ours = ours;
-        this.theirs = List.copyOf(theirs);
+        this.synap = synap;
+        this.peers = List.copyOf(peers);
         this.settings = settings;
         this.progress = progress;
         this.footprints = new ResourceFootprintRecorder(children);
     }
 
-    /** Measures the row, and adds the footprints of its servers. */
+    /** Runs the scenario, and returns its results with the resource footprints of its servers. */
     public BenchScenarioResult measure(String name, BenchmarkScenario benchmarkScenario) throws IOException, InterruptedException {
         try {
             benchmarkScenario.measure(this);
@@ -84,10 +85,10 @@ public final class BenchmarkEnvironment {
             folders.forEach(children::delete);
         }
         notes.addAll(footprints.notes());
-        List<BenchmarkMetric> figures = metrics.values().stream()
+        List<BenchmarkMetric> results = metrics.values().stream()
                 .flatMap(each -> each.metrics().stream())
                 .toList();
-        return new BenchScenarioResult.Measured(name, figures, List.copyOf(notes), curves, footprints.all());
+        return new BenchScenarioResult.Measured(name, results, List.copyOf(notes), curves, footprints.all());
     }
 
     /** Skips the row, with this reason, unless the condition holds. */
@@ -98,11 +99,11 @@ public final class BenchmarkEnvironment {
     }
 
     public void assumeInstalled(String program) {
-        assume(ExecutableFinder.installed(program), program + " is not installed");
+        assume(ExecutableFinder.isInstalled(program), program + " is not installed");
     }
 
     public void assumeStartable() {
-        assume(ours.startable(), "the server is already running");
+        assume(synap.isStartable(), "the server is already running");
     }
 
     public int rounds() {
@@ -117,8 +118,8 @@ public final class BenchmarkEnvironment {
         return settings;
     }
 
-    public BenchServerProvider ours() {
-        return ours;
+    public BenchServerProvider synap() {
+        return synap;
     }
 
     /** The duration of a server's unmeasured warm-up load. */
@@ -126,105 +127,107 @@ public final class BenchmarkEnvironment {
         return settings.quick() ? Collections.min(List.of(QUICK_WARM_UP, serverProvider.warmUp())) : serverProvider.warmUp();
     }
 
-    /** The source of Synap first, then those of the peers. */
-    public List<BenchServerProvider> sources() {
-        return Stream.concat(Stream.of(ours), theirs.stream()).toList();
+    /** Returns the server providers: Synap first, then the peers. */
+    public List<BenchServerProvider> providers() {
+        return Stream.concat(Stream.of(synap), peers.stream()).toList();
     }
 
-    /** The servers in the order of this round; see {@link #turns(int, List, Function)}. */
-    public Iterable<BenchServer> turns(int round, List<BenchServer> servers) {
-        return turns(round, servers, BenchServer::name);
+    /** The servers in the order of this round; see {@link #inRoundOrder(int, List, Function)}. */
+    public Iterable<BenchServer> inRoundOrder(int round, List<BenchServer> servers) {
+        return inRoundOrder(round, servers, BenchServer::name);
     }
 
     /**
-     * The items in the order of this round: forward in even rounds and backward in odd ones, so that no server always
-     * follows the same other one. The stage remembers whose turn it is. If the row fails during the turn of a peer, it is
-     * measured again without this peer.
+     * Iterates forward in even rounds and backward in odd ones, to cancel ordering bias. The iterator tracks the
+     * {@link #activeServer}: if the scenario fails while a peer is active, it is rerun without that peer.
      *
-     * @param server the name of an item's source
+     * @param server maps an item to the name of its server provider
      */
-    public <T> Iterable<T> turns(int round, List<T> items, Function<T, String> server) {
+    public <T> Iterable<T> inRoundOrder(int round, List<T> items, Function<T, String> server) {
         return () -> new Iterator<>() {
             private final Iterator<T> order = (round % 2 == 0 ? items : items.reversed()).iterator();
 
-            private final Optional<String> outer = turn;
+            private final Optional<String> outer = activeServer;
 
             @Override
             public boolean hasNext() {
-                turn = outer;
+                activeServer = outer;
                 return order.hasNext();
             }
 
             @Override
             public T next() {
                 T item = order.next();
-                turn = Optional.of(server.apply(item));
+                activeServer = Optional.of(server.apply(item));
                 return item;
             }
         };
     }
 
-    /** The server whose turn has not ended. */
-    public Optional<String> turn() {
-        return turn;
+    /** The name of the server that {@link #inRoundOrder} is visiting; empty outside an iteration. */
+    public Optional<String> activeServer() {
+        return activeServer;
     }
 
     /** The targets in the order of this round. */
-    public <C> Iterable<BenchmarkTarget<C>> targetTurns(int round, List<BenchmarkTarget<C>> targets) {
-        return turns(round, targets, target -> target.source().name());
+    public <C> Iterable<BenchmarkTarget<C>> targetsInRoundOrder(int round, List<BenchmarkTarget<C>> targets) {
+        return inRoundOrder(round, targets, target -> target.source().name());
     }
 
-    /** The {@link #sources} in the order of this round. */
-    public Iterable<BenchServerProvider> sourceTurns(int round) {
-        return turns(round, sources(), BenchServerProvider::name);
+    /** The {@link #providers} in the order of this round. */
+    public Iterable<BenchServerProvider> providersInRoundOrder(int round) {
+        return inRoundOrder(round, providers(), BenchServerProvider::name);
     }
 
-    /** Starts a server and returns at once. Rows start all servers through their stage, which measures their footprints. */
+    /**
+     * Starts a server without waiting for it. Scenarios must start all servers through this class, so that their
+     * resource footprints are recorded.
+     */
     public BenchServer launch(BenchServerProvider serverProvider, ServerLaunchOptions options)
             throws IOException, InterruptedException {
-        boolean single = theirs.contains(serverProvider) && serverProvider.name().equals(ours.name());
+        boolean single = peers.contains(serverProvider) && serverProvider.name().equals(synap.name());
         return footprints.launch(single ? "single server" : serverProvider.name(), serverProvider, options);
     }
 
     /** Starts all servers with the same persistence, each in an empty folder, and waits for them. */
     public List<BenchServer> start(BenchPersistenceMode persistence) throws IOException, InterruptedException {
-        return start(sources(), persistence);
+        return start(providers(), persistence);
     }
 
-    public List<BenchServer> start(List<BenchServerProvider> sources, BenchPersistenceMode persistence)
+    public List<BenchServer> start(List<BenchServerProvider> providers, BenchPersistenceMode persistence)
             throws IOException, InterruptedException {
-        return start(sources, persistence, UnaryOperator.identity());
+        return start(providers, persistence, UnaryOperator.identity());
     }
 
     public List<BenchServer> start(
-            List<BenchServerProvider> sources,
+            List<BenchServerProvider> providers,
             BenchPersistenceMode persistence,
             UnaryOperator<ServerLaunchOptions> adjust)
             throws IOException, InterruptedException {
         List<BenchServer> servers = new ArrayList<>();
-        for (BenchServerProvider serverProvider : turns(0, sources, BenchServerProvider::name)) {
+        for (BenchServerProvider serverProvider : inRoundOrder(0, providers, BenchServerProvider::name)) {
             Path folder = newFolder(serverProvider);
             servers.add(launch(serverProvider, adjust.apply(ServerLaunchOptions.of(persistence, folder))));
             started.add(new Started(serverProvider, servers.getLast(), folder));
         }
-        for (BenchServer server : turns(0, servers)) {
+        for (BenchServer server : inRoundOrder(0, servers)) {
             server.awaitReady(READY_TIMEOUT);
         }
         return servers;
     }
 
     /** Starts Synap alone, with these settings as {@code path=value}. */
-    public BenchServer startOurs(BenchPersistenceMode persistence, String... paths)
+    public BenchServer startSynap(BenchPersistenceMode persistence, String... overrides)
             throws IOException, InterruptedException {
-        return start(List.of(ours), persistence, options -> options.withSettings(paths))
+        return start(List.of(synap), persistence, options -> options.withSettings(overrides))
                 .getFirst();
     }
 
-    /** The targets that can sync as a row requires. A note names the others. */
+    /** Returns the targets with a configurable fsync policy, and adds a note for each excluded target. */
     public <C> List<BenchmarkTarget<C>> withFsyncPolicy(List<BenchmarkTarget<C>> targets)
             throws IOException, InterruptedException {
         List<BenchmarkTarget<C>> comparable = new ArrayList<>();
-        for (BenchmarkTarget<C> target : targetTurns(0, targets)) {
+        for (BenchmarkTarget<C> target : targetsInRoundOrder(0, targets)) {
             if (target.source().hasFsyncPolicy()) {
                 comparable.add(target);
             } else {
@@ -255,8 +258,8 @@ public final class BenchmarkEnvironment {
         return find(each -> each.server().equals(server)).folder();
     }
 
-    private Started find(Predicate<Started> wanted) {
-        return started.stream().filter(wanted).findFirst().orElseThrow();
+    private Started find(Predicate<Started> filter) {
+        return started.stream().filter(filter).findFirst().orElseThrow();
     }
 
     void stop(BenchServer server) {
@@ -280,17 +283,20 @@ public final class BenchmarkEnvironment {
         return new RedisBenchmarkRunner(children, settings.clients());
     }
 
-    /** A metric of Synap only. */
-    public BenchSampleCollector own(String id, String title, String unit) {
+    /** Returns the collector of a metric that is measured only for Synap. */
+    public BenchSampleCollector synapMetric(String id, String title, String unit) {
         return metric(id, title, unit, BenchSampleCollector.Comparison.NONE);
     }
 
-    /** A metric with samples of the {@link #sources}. */
+    /**
+     * Returns the collector of a metric that compares Synap with Redis. Samples are keyed by the names of the
+     * {@link #providers}.
+     */
     public BenchSampleCollector versusRedis(String id, String title, String unit) {
         return metric(id, title, unit, BenchSampleCollector.Comparison.REDIS);
     }
 
-    /** A metric with samples under the names that the tables show. */
+    /** Returns the collector of a metric that compares Synap with peers. Samples are keyed by display name. */
     public BenchSampleCollector versusPeers(String id, String title, String unit) {
         return metric(id, title, unit, BenchSampleCollector.Comparison.PEERS);
     }
@@ -300,7 +306,7 @@ public final class BenchmarkEnvironment {
         return metrics.computeIfAbsent(id, _ -> new BenchSampleCollector(id, title, unit, comparison));
     }
 
-    public void curve(LineChartData chartData) {
+    public void addChart(LineChartData chartData) {
         curves.add(chartData);
     }
 
@@ -312,7 +318,7 @@ public final class BenchmarkEnvironment {
 
     /** Prints a line about the progress. */
     @SuppressWarnings("AnnotateFormatMethod") // every caller passes a literal
-    public void say(String format, Object... arguments) {
+    public void printProgress(String format, Object... arguments) {
         progress.println("  " + String.format(Locale.ROOT, format, arguments));
         progress.flush();
     }

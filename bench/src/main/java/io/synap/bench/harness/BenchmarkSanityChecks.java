@@ -50,14 +50,14 @@ public final class BenchmarkSanityChecks {
     }
 
     public static void requireEmpty(BenchServer server) throws IOException {
-        if (server.keys() != 0) {
+        if (server.keyCount() != 0) {
             throw new MeasurementException(server.name() + " already has keys; this row needs an empty server");
         }
     }
 
     /** Checks that exactly the loaded keys exist, and the values of a sample of them. */
     public static void requireLoaded(BenchServer server, long count) throws IOException {
-        long keys = server.keys();
+        long keys = server.keyCount();
         if (keys != count) {
             throw new MeasurementException("%s has %d keys, expected %d".formatted(server.name(), keys, count));
         }

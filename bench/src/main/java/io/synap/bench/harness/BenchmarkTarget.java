@@ -5,7 +5,7 @@ import java.util.Locale;
 
 /** A server and its client, under the name shown in the tables. Targets with the same source share a server. Immutable. */
 public record BenchmarkTarget<C>(String name, BenchServerProvider source, C client) {
-    /** The name for ids of metrics, with characters that every server accepts in the name of a queue. */
+    /** The name as used in metric ids. It is also a valid queue name on every server. */
     public String id() {
         return id(name);
     }

@@ -12,14 +12,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/** A server that becomes the replica of another one, by the commands that Synap and Redis share. Thread-safe, except {@link #close}. */
+/**
+ * Controls a replica through the replication commands that Synap and Redis share. Thread-safe, except {@link #close}.
+ */
 public final class ReplicaUnderTest implements AutoCloseable {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final BenchmarkEnvironment benchmarkEnvironment;
     private final BenchServer server;
 
-    /** Starts an empty server, which follows nobody yet. */
+    /** Starts an empty server that has no primary yet. */
     public ReplicaUnderTest(BenchmarkEnvironment env, BenchServerProvider serverProvider)
             throws IOException, InterruptedException {
         this.benchmarkEnvironment = env;
@@ -41,46 +43,46 @@ public final class ReplicaUnderTest implements AutoCloseable {
         return server;
     }
 
-    /** Begins to follow the server at a port of this machine. */
+    /** Starts replicating from the primary on the given local port. */
     public void follow(int port) throws IOException {
         BenchRespClient.run(server().port(), "REPLICAOF", "127.0.0.1", Integer.toString(port));
     }
 
-    /** Waits until the replica has a copy, and answers reads. */
-    public void awaitCopy() {
-        await("has received no copy", lines -> "up".equals(lines.get("master_link_status")));
-        await("answers no reads", _ -> answersReads());
+    /** Waits until the replica has completed its full sync and serves reads. */
+    public void awaitFullSync() {
+        await("did not complete a full sync", info -> "up".equals(info.get("master_link_status")));
+        await("does not serve reads", _ -> servesReads());
     }
 
-    /** Waits until the replica has the primary's keys; nobody may write. */
-    public void awaitSameAs(BenchServer primary) throws IOException {
+    /** Waits until the replica reaches the primary's offset, and compares the key counts. Writes must have stopped. */
+    public void awaitCaughtUp(BenchServer primary) throws IOException {
         long offset = Long.parseLong(primary.info("replication").getOrDefault("master_repl_offset", ""));
-        await("has not caught up", lines -> Long.parseLong(lines.getOrDefault("slave_repl_offset", "-1")) >= offset);
-        if (server().keys() != primary.keys()) {
+        await("has not caught up", info -> Long.parseLong(info.getOrDefault("slave_repl_offset", "-1")) >= offset);
+        if (server().keyCount() != primary.keyCount()) {
             throw new MeasurementException("the replica of %s has %d keys instead of %d"
-                    .formatted(primary.name(), server().keys(), primary.keys()));
+                    .formatted(primary.name(), server().keyCount(), primary.keyCount()));
         }
     }
 
     /**
-     * Waits for a condition on the lines of {@code INFO replication}; returns these lines.
+     * Waits for a condition on the fields of {@code INFO replication}, and returns them.
      *
-     * @param otherwise completes "the replica …" in the message of a failure
+     * @param failureText completes "the replica …" in the timeout message
      */
-    public Map<String, String> await(String otherwise, Predicate<Map<String, String>> condition) {
+    public Map<String, String> await(String failureText, Predicate<Map<String, String>> condition) {
         long deadline = System.nanoTime() + BenchmarkEnvironment.READY_TIMEOUT.toNanos();
         while (System.nanoTime() - deadline < 0) {
-            Map<String, String> lines = lines();
-            if (condition.test(lines)) {
-                return lines;
+            Map<String, String> info = replicationInfo();
+            if (condition.test(info)) {
+                return info;
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
-        throw new MeasurementException("the replica of " + server().name() + " " + otherwise);
+        throw new MeasurementException("the replica of " + server().name() + " " + failureText);
     }
 
-    /** None while the server loads its data. */
-    private Map<String, String> lines() {
+    /** Returns the fields of {@code INFO replication}; empty while the server loads its data. */
+    private Map<String, String> replicationInfo() {
         try {
             return server.info("replication");
         } catch (IOException e) {
@@ -88,7 +90,7 @@ public final class ReplicaUnderTest implements AutoCloseable {
         }
     }
 
-    private boolean answersReads() {
+    private boolean servesReads() {
         try (BenchRespClient client = server().connect()) {
             return !client.call("GET", "any").isError();
         } catch (IOException e) {

@@ -38,11 +38,11 @@ final class ResourceFootprintRecorder {
     /** Starts the server, and measures it under this name when it is closed. */
     BenchServer launch(String name, BenchServerProvider serverProvider, ServerLaunchOptions options)
             throws IOException, InterruptedException {
-        if (!serverProvider.startable()) {
+        if (!serverProvider.isStartable()) {
             return serverProvider.launch(options);
         }
         Path logs = children.temporaryFolder("synap-bench-gc-");
-        // The JVM replaces %p with its process id. The pauses of ZGC are among its phases.
+        // The JVM replaces %p with its process id. ZGC logs its pauses under gc+phases.
         BenchServer server = serverProvider.launch(
                 options.withJavaOption("-Xlog:gc,gc+phases:file=" + logs.resolve("%p.log") + ":uptime:filecount=0"));
         server.onClose(() -> measure(name, server, options.dataFolder(), logs));
@@ -71,7 +71,7 @@ final class ResourceFootprintRecorder {
             byServer.merge(
                     name,
                     new ResourceFootprint(name, server.residentKibMax() * 1024, diskBytes(data), pauses(name, logs)),
-                    ResourceFootprint::and);
+                    ResourceFootprint::merge);
         } catch (IOException | MeasurementException e) {
             notes.add("the footprint of " + name + " is not known: " + e.getMessage());
         } catch (InterruptedException e) {
@@ -81,7 +81,7 @@ final class ResourceFootprintRecorder {
         }
     }
 
-    /** Asks du, because Java cannot tell how much of a sparse file is on the disk. */
+    /** Runs du, because Java cannot report the allocated size of a sparse file. */
     private long diskBytes(Path folder) throws IOException, InterruptedException {
         String line = children.start(
                         new ProcessBuilder("du", "-sk", folder.toAbsolutePath().toString()))
@@ -98,10 +98,10 @@ final class ResourceFootprintRecorder {
         DoubleSummaryStatistics millis = new DoubleSummaryStatistics();
         for (Path file : files) {
             GcLog.parse(Files.readAllLines(file)).pausesByCause().forEach((cause, pauses) -> {
-                DoubleSummaryStatistics ofCause = causesByServer
+                DoubleSummaryStatistics causeStatistics = causesByServer
                         .computeIfAbsent(server, _ -> new TreeMap<>())
                         .computeIfAbsent(cause, _ -> new DoubleSummaryStatistics());
-                pauses.forEach(millis.andThen(ofCause)::accept);
+                pauses.forEach(millis.andThen(causeStatistics)::accept);
             });
         }
         return files.isEmpty()

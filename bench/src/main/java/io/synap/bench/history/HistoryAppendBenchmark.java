@@ -14,8 +14,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Appends while older events are sealed. A round is a number of events and not a time, which bounds the disk space. Confined to the
- * measuring thread.
+ * Measures append throughput while older events are sealed to disk. Each round appends a fixed number of events, which
+ * bounds disk usage. Confined to the measuring thread.
  */
 public final class HistoryAppendBenchmark implements BenchmarkScenario {
     private static final int PUBLISHERS = 4;
@@ -23,7 +23,7 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
 
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
 
-    /** @param targets the room with history first */
+    /** Creates the benchmark. @param targets the first must be the room with history */
     public HistoryAppendBenchmark(List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.targets = targets;
     }
@@ -33,26 +33,26 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
         env.assumeStartable();
         long events = HistoryRooms.events(env, 10);
         env.startTargets(targets, BenchPersistenceMode.EVERYSEC);
-        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
-            env.say("warming %s", target.name());
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
+            env.printProgress("warming %s", target.name());
             var _ = destination(env, target).create();
-            // Kafka does its work for each request, so its compiler needs many of them.
+            // Kafka's hot path runs once per request, so its JIT warm-up needs many small requests.
             var _ = append(env, target, events / 5, 1);
             var _ = append(env, target, events, BATCH);
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, targets)) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, targets)) {
                 // Files that are still being written would slow down the next target.
                 var _ = HistoryRooms.awaitSealed(env.server(targets.getFirst()));
                 OperationCost cost = append(env, target, events, BATCH);
-                HistoryRooms.keep(env, "history.append", "append, pipeline 100, everysec", target.name(), cost);
+                HistoryRooms.recordCost(env, "history.append", "append, pipeline 100, everysec", target.name(), cost);
             }
         }
         long appended = events / 5 + events * (env.rounds() + 1);
-        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
-            boolean isTrimmed = target.source().equals(env.ours()) && !target.equals(targets.getFirst());
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
+            boolean isTrimmed = target.source().equals(env.synap()) && !target.equals(targets.getFirst());
             if (!isTrimmed) {
-                destination(env, target).requireHeld(appended);
+                destination(env, target).awaitMessageCount(appended);
             }
         }
         env.note(
@@ -71,7 +71,7 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
         try (ConnectionPool pool = destination(env, target).connect(PUBLISHERS, 0, batch)) {
             CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
             var _ = pool.publish(events);
-            return watch.per(events);
+            return watch.costPerOperation(events);
         }
     }
 }

@@ -26,7 +26,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
-/** The latency of GET while history is read, and while the reads of its files never return. Confined to the measuring thread. */
+/**
+ * Measures GET latency during history reads, and while reads of history files hang. Confined to the measuring thread.
+ */
 public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     private static final String ID = "history.get.";
     private static final long KEYS = 100_000;
@@ -43,9 +45,9 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeStartable();
-        // A blocked read outlasts a window and the second before it.
+        // The read timeout must outlast the measurement window and its one-second warm-up.
         long waitMillis = env.settings().steady().plusSeconds(2).toMillis();
-        BenchServer server = env.startOurs(
+        BenchServer server = env.startSynap(
                 BenchPersistenceMode.EVERYSEC,
                 HistoryRooms.MEMORY_MAX,
                 "persistence.history.read_timeout_millis=" + waitMillis);
@@ -62,21 +64,21 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         var _ = HistoryRooms.fill(server, room, events);
         var _ = HistoryRooms.awaitSealed(server);
         ClosedLoopGenerator.load(server.port(), 0, KEYS, 4);
-        var _ = ClosedLoopGenerator.mixed(server.port(), KEYS, 4, env.warmUp(env.ours()), 0);
-        HistoryRooms.warmReads(server, room, events, env.warmUp(env.ours()));
+        var _ = ClosedLoopGenerator.runMixed(server.port(), KEYS, 4, env.warmUp(env.synap()), 0);
+        HistoryRooms.warmReads(server, room, events, env.warmUp(env.synap()));
         var _ = new OpenLoopGenerator(plan(env, server))
                 .run(MeasurementWindow.of(env.settings().steady()));
 
         for (int round = 0; round < env.rounds(); round++) {
-            double alone = get(env, server, "alone", "alone");
-            stretch(env, "paced", whileReading(env, server, room, events, true) / alone);
-            stretch(env, "unpaced", whileReading(env, server, room, events, false) / alone);
+            double baselineP99 = measureGetLatency(env, server, "alone", "alone");
+            recordSlowdown(env, "paced", p99DuringReads(env, server, room, events, true) / baselineP99);
+            recordSlowdown(env, "unpaced", p99DuringReads(env, server, room, events, false) / baselineP99);
         }
-        double alone = env.own(ID + "alone.p99", "", "ms").median(server.name());
+        double baselineP99 = env.synapMetric(ID + "alone.p99", "", "ms").median(server.name());
         try {
             replaceByFifos(env, hungFiles);
             for (int round = 0; round < env.rounds(); round++) {
-                stretch(env, "hung", whileHung(env, server, firstMillis, lastMillis) / alone);
+                recordSlowdown(env, "hung", p99DuringHungReads(env, server, firstMillis, lastMillis) / baselineP99);
             }
         } finally {
             for (Path fifo : hungFiles) {
@@ -93,7 +95,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     }
 
     /** Returns the p99 in milliseconds. */
-    private static double get(BenchmarkEnvironment env, BenchServer server, String id, String title)
+    private static double measureGetLatency(BenchmarkEnvironment env, BenchServer server, String id, String title)
             throws IOException {
         OpenLoopGenerator.Plan plan = plan(env, server);
         CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
@@ -102,22 +104,22 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
                 .latencyNanos();
         long requests = latency.getTotalCount()
                 + (long) (plan.requestsPerSecond() * plan.warmUp().toMillis() / 1000);
-        double cpu = watch.per(requests).serverMicros();
+        double cpu = watch.costPerOperation(requests).serverMicros();
         double p99 = latency.getValueAtPercentile(99) / 1e6;
-        env.own(ID + id + ".p50", "GET " + title + ", p50", "ms").add(latency.getValueAtPercentile(50) / 1e6);
-        env.own(ID + id + ".p99", "GET " + title + ", p99", "ms").unguarded().add(p99);
-        env.own(ID + id + ".cpu", "GET " + title, "µs CPU/op").add(cpu);
-        env.say("GET %s: p99 %.2f ms, %.2f µs CPU", title, p99, cpu);
+        env.synapMetric(ID + id + ".p50", "GET " + title + ", p50", "ms").add(latency.getValueAtPercentile(50) / 1e6);
+        env.synapMetric(ID + id + ".p99", "GET " + title + ", p99", "ms").unguarded().add(p99);
+        env.synapMetric(ID + id + ".cpu", "GET " + title, "µs CPU/op").add(cpu);
+        env.printProgress("GET %s: p99 %.2f ms, %.2f µs CPU", title, p99, cpu);
         return p99;
     }
 
-    private static void stretch(BenchmarkEnvironment env, String id, double factor) {
-        env.own(ID + id + ".stretch", "p99 with " + id + " reads / alone", "×")
+    private static void recordSlowdown(BenchmarkEnvironment env, String id, double factor) {
+        env.synapMetric(ID + id + ".stretch", "p99 with " + id + " reads / alone", "×")
                 .unguarded()
                 .add(factor);
     }
 
-    private double whileReading(
+    private double p99DuringReads(
             BenchmarkEnvironment env, BenchServer server, BrokerDestination room, long events, boolean isPaced)
             throws IOException, InterruptedException {
         String id = isPaced ? "paced" : "unpaced";
@@ -128,11 +130,11 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
             Future<?> reader = threads.start(() -> read(room, events, isPaced));
             double p99;
             try {
-                p99 = get(env, server, id, "with " + id + " reads");
+                p99 = measureGetLatency(env, server, id, "with " + id + " reads");
             } finally {
                 mayRead = false;
             }
-            env.own(ID + id + ".reads", id + " reads of history", "event/s")
+            env.synapMetric(ID + id + ".reads", id + " reads of history", "event/s")
                     .unguarded()
                     .add(readEvents.get() * 1e9 / (System.nanoTime() - start));
             threads.join(List.of(reader), TIMEOUT);
@@ -143,10 +145,10 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     private void read(BrokerDestination room, long events, boolean isPaced) throws IOException, InterruptedException {
         long start = System.nanoTime();
         while (mayRead) {
-            try (BenchConsumer consumer = room.client().taker(room.port(), room.name(), READ_BATCH)) {
-                for (long left = events; left > 0 && mayRead; ) {
+            try (BenchConsumer consumer = room.client().consumer(room.port(), room.name(), READ_BATCH)) {
+                for (long remaining = events; remaining > 0 && mayRead; ) {
                     int taken = consumer.take();
-                    left -= taken;
+                    remaining -= taken;
                     long due = start + readEvents.addAndGet(taken) * 1_000_000_000 / PACED_EVENTS_PER_SECOND;
                     if (isPaced) {
                         LockSupport.parkNanos(due - System.nanoTime());
@@ -167,8 +169,11 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         var _ = env.children().start(new ProcessBuilder(command)).awaitSuccess("mkfifo", TIMEOUT);
     }
 
-    /** The readers start at different times in the first half of the room, so they need different files. */
-    private static double whileHung(BenchmarkEnvironment env, BenchServer server, long firstMillis, long lastMillis)
+    /**
+     * Returns the GET p99 while history reads hang. The readers start at different timestamps in the first half of the
+     * room, so they open different files.
+     */
+    private static double p99DuringHungReads(BenchmarkEnvironment env, BenchServer server, long firstMillis, long lastMillis)
             throws IOException {
         List<BenchRespClient> readers = new ArrayList<>();
         try {
@@ -178,7 +183,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
                 readers.getLast().request().command("XRANGE", "hung", Long.toString(from), "+", "COUNT", "1");
                 readers.getLast().send();
             }
-            double p99 = get(env, server, "hung", "with hung reads");
+            double p99 = measureGetLatency(env, server, "hung", "with hung reads");
             for (BenchRespClient reader : readers) {
                 requireTimeout(reader);
             }
@@ -192,7 +197,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
 
     private static void requireTimeout(BenchRespClient reader) throws IOException {
         try {
-            reader.skip();
+            reader.skipReply();
         } catch (MeasurementException e) {
             if (String.valueOf(e.getMessage()).contains("HISTORYUNAVAILABLE")) {
                 return;

@@ -13,11 +13,14 @@ import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
 import java.util.List;
 
-/** One consumer reads a stream in order from its files, with an empty and with a full page cache. Confined to the measuring thread. */
+/**
+ * Measures one consumer's sequential reads of a stream from disk, with a cold and a warm page cache. Confined to the
+ * measuring thread.
+ */
 public final class HistoryReadBenchmark implements BenchmarkScenario {
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
 
-    /** @param targets Synap first */
+    /** Creates the benchmark. @param targets the first must be Synap */
     public HistoryReadBenchmark(List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.targets = targets;
     }
@@ -30,14 +33,14 @@ public final class HistoryReadBenchmark implements BenchmarkScenario {
                 targets.stream().map(BenchmarkTarget::source).toList(),
                 BenchPersistenceMode.EVERYSEC,
                 options -> options.withSettings(HistoryRooms.MEMORY_MAX));
-        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
-            env.say("filling and warming %s", target.name());
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
+            env.printProgress("filling and warming %s", target.name());
             var _ = HistoryRooms.fill(env.server(target), destination(env, target), events);
             HistoryRooms.warmReads(env.server(target), destination(env, target), events, env.warmUp(target.source()));
         }
         var _ = HistoryRooms.awaitSealed(env.server(targets.getFirst()));
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, targets)) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, targets)) {
                 PageCache.evict(env.children(), env.dataFolder(env.server(target)));
                 read(env, target, events, "cold");
                 read(env, target, events, "warm");
@@ -57,7 +60,7 @@ public final class HistoryReadBenchmark implements BenchmarkScenario {
         OperationCost cost = HistoryRooms.read(server, destination(env, target), events);
         String id = "history.read." + cache;
         String title = "read in order, " + cache + " page cache";
-        HistoryRooms.keep(env, id, title, target.name(), cost);
+        HistoryRooms.recordCost(env, id, title, target.name(), cost);
         env.versusPeers(id + ".disk", "from the disk, " + cache + " page cache", "bytes/event")
                 .unguarded()
                 .add(target.name(), (ProcFsReader.diskReadBytes(server.pid()) - before) / (double) events);

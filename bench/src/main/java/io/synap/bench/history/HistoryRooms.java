@@ -25,7 +25,9 @@ public final class HistoryRooms {
 
     private HistoryRooms() {}
 
-    /** A part of {@code --keys}, in whole batches. It is enough to be sealed. */
+    /**
+     * Returns {@code --keys} divided by the divisor, in whole batches, but at least enough events to trigger sealing.
+     */
     static long events(BenchmarkEnvironment env, int divisor) {
         return Math.max(env.settings().keys() / divisor / BATCH, 100) * BATCH;
     }
@@ -35,37 +37,39 @@ public final class HistoryRooms {
     }
 
     /** Creates the stream and appends the sequence. */
-    static OperationCost fill(BenchServer server, BrokerDestination to, long events)
+    static OperationCost fill(BenchServer server, BrokerDestination destination, long events)
             throws IOException, InterruptedException {
-        try (ConnectionPool pool = to.create().connect(1, 0, BATCH)) {
+        try (ConnectionPool pool = destination.create().connect(1, 0, BATCH)) {
             CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
             var _ = pool.publish(events);
-            OperationCost cost = watch.per(events);
-            to.requireHeld(events);
+            OperationCost cost = watch.costPerOperation(events);
+            destination.awaitMessageCount(events);
             return cost;
         }
     }
 
     /** Reads and verifies the events from the first one on. The time includes the creation of the consumer. */
-    static OperationCost read(BenchServer server, BrokerDestination from, long events)
+    static OperationCost read(BenchServer server, BrokerDestination destination, long events)
             throws IOException, InterruptedException {
         CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
-        try (ConnectionPool pool = from.connect(0, 1, BATCH)) {
-            var _ = pool.take(events);
-            return watch.per(events);
+        try (ConnectionPool pool = destination.connect(0, 1, BATCH)) {
+            var _ = pool.consume(events);
+            return watch.costPerOperation(events);
         }
     }
 
-    /** Reads the events at least once, and until the time is over. One pass can end before a JIT compiler does. */
-    static void warmReads(BenchServer server, BrokerDestination from, long events, Duration time)
+    /**
+     * Reads the events repeatedly for the given time, at least once. A single pass can be too short for JIT warm-up.
+     */
+    static void warmReads(BenchServer server, BrokerDestination destination, long events, Duration time)
             throws IOException, InterruptedException {
         long deadline = System.nanoTime() + time.toNanos();
         do {
-            var _ = read(server, from, events);
+            var _ = read(server, destination, events);
         } while (System.nanoTime() - deadline < 0);
     }
 
-    /** Waits until Synap has sealed what is due and has written it. Returns the size of its history files. */
+    /** Waits until Synap has sealed and written all eligible events. Returns the size of its history files. */
     static double awaitSealed(BenchServer server) throws IOException {
         long deadline = System.nanoTime() + SEAL_TIMEOUT.toNanos();
         double before = -1;
@@ -80,14 +84,14 @@ public final class HistoryRooms {
         throw new MeasurementException("the events were not sealed within " + SEAL_TIMEOUT.toSeconds() + " s");
     }
 
-    /** Adds the throughput and the CPU time of a server beside others. */
-    static void keep(BenchmarkEnvironment env, String id, String title, String server, OperationCost cost) {
+    /** Records a server's throughput and CPU time for the peer comparison. */
+    static void recordCost(BenchmarkEnvironment env, String id, String title, String server, OperationCost cost) {
         env.versusPeers(id + ".throughput", title, "event/s").add(server, cost.perSecond());
         env.versusPeers(id + ".cpu", title, "µs CPU/event").add(server, cost.serverMicros());
         env.versusPeers(id + ".generator", title, "µs client CPU/event")
                 .unguarded()
                 .add(server, cost.generatorMicros());
-        env.say(
+        env.printProgress(
                 "%-16s %s: %,.0f event/s, %.2f µs CPU; generator %.2f µs CPU",
                 server, title, cost.perSecond(), cost.serverMicros(), cost.generatorMicros());
     }

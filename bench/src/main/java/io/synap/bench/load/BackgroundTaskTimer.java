@@ -7,43 +7,43 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * The time that a task takes. The task runs on a thread of its own, so that the generator, which calls {@link #open},
- * never waits for it. Thread-safe; for one run.
+ * A measurement window that stays open while a task runs. The task has its own thread, so the load generator, which
+ * calls {@link #isOpen}, never blocks on it. Thread-safe; single use.
  */
 public final class BackgroundTaskTimer<T> implements MeasurementWindow {
-    private final String doing;
+    private final String activity;
     private final Callable<T> task;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
-    /** @param doing completes "while …" in the message of a failure */
-    public BackgroundTaskTimer(String doing, Callable<T> task) {
-        this.doing = doing;
+    /** Creates the window. @param activity completes "while …" in a failure message */
+    public BackgroundTaskTimer(String activity, Callable<T> task) {
+        this.activity = activity;
         this.task = task;
     }
 
     @Override
     public void begin(long nowNanos) {
-        Thread.ofPlatform().daemon().name(doing).start(() -> {
+        Thread.ofPlatform().daemon().name(activity).start(() -> {
             try {
                 result.complete(task.call());
-            } catch (Exception e) { // Callable allows any
+            } catch (Exception e) { // Callable.call declares Exception
                 result.completeExceptionally(e);
             }
         });
     }
 
     @Override
-    public boolean open(long nowNanos) {
+    public boolean isOpen(long nowNanos) {
         return !result.isDone();
     }
 
-    /** @throws MeasurementException if the task has failed */
+    /** Waits for the task, and returns its result. @throws MeasurementException if the task failed */
     public T result() {
         try {
             return result.join();
         } catch (CompletionException e) {
             throw new MeasurementException(
-                    Optional.ofNullable(e.getCause()).orElse(e).getMessage() + " (while " + doing + ")", e);
+                    Optional.ofNullable(e.getCause()).orElse(e).getMessage() + " (while " + activity + ")", e);
         }
     }
 }

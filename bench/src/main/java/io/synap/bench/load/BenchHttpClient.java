@@ -16,12 +16,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** Synap's HTTP API on the loopback interface. A status other than 2xx ends the measurement. Thread-safe. */
+/**
+ * A client for Synap's HTTP API on the loopback interface. A status other than 2xx fails the measurement. Thread-safe.
+ */
 public final class BenchHttpClient {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration BUSY_PAUSE = Duration.ofMillis(20);
-    private static final int BUSY = 429;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(20);
+    private static final int TOO_MANY_REQUESTS = 429;
     private static final int ERROR_BYTES_MAX = 500;
 
     private final int port;
@@ -30,8 +32,8 @@ public final class BenchHttpClient {
         this.port = port;
     }
 
-    /** A value for a query. */
-    public static String encoded(String value) {
+    /** URL-encodes a query parameter value. */
+    public static String urlEncode(String value) {
         return URLEncoder.encode(value, StandardCharsets.UTF_8);
     }
 
@@ -47,7 +49,7 @@ public final class BenchHttpClient {
         }
     }
 
-    /** The body as it arrives. The caller closes it. */
+    /** Sends a GET, and returns the response body as a stream. The caller closes it. */
     public InputStream open(String path) throws IOException {
         return body(connect(path));
     }
@@ -85,7 +87,7 @@ public final class BenchHttpClient {
         }
     }
 
-    /** While the server answers 429, the request is repeated, as a shipper of logs does. */
+    /** Sends a request, and retries on status 429 as a log shipper does. */
     private InputStream request(String method, String path, String content) throws IOException {
         byte[] bytes = content.getBytes(StandardCharsets.UTF_8);
         long start = System.nanoTime();
@@ -94,11 +96,11 @@ public final class BenchHttpClient {
             connection.setRequestMethod(method);
             connection.setDoOutput(true);
             connection.getOutputStream().write(bytes);
-            if (connection.getResponseCode() != BUSY || System.nanoTime() - start > TIMEOUT.toNanos()) {
+            if (connection.getResponseCode() != TOO_MANY_REQUESTS || System.nanoTime() - start > TIMEOUT.toNanos()) {
                 return body(connection);
             }
             connection.disconnect();
-            LockSupport.parkNanos(BUSY_PAUSE.toNanos());
+            LockSupport.parkNanos(RETRY_DELAY.toNanos());
         }
     }
 

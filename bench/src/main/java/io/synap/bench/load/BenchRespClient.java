@@ -10,39 +10,39 @@ import java.util.Map;
 /**
  * A blocking RESP2 connection. Confined to one thread.
  *
- * <p>Control commands use {@link #call}. Measured loads allocate nothing: they collect requests, send them with one write, and read
- * the replies part by part. There an error reply throws an exception.
+ * <p>Control commands use {@link #call}. Measured loads use the allocation-free methods: they buffer requests, send
+ * them with one write, and read the replies element by element. These methods throw on an error reply.
  */
 public final class BenchRespClient implements Closeable {
     private final BenchRespRequest request = new BenchRespRequest();
     private int bulkStart;
-    private final BufferedConnection link;
+    private final BufferedConnection connection;
 
     public BenchRespClient(int port) throws IOException {
-        link = new BufferedConnection(port);
+        connection = new BufferedConnection(port);
     }
 
     /** Sends one command on a connection of its own, and ignores the reply. */
     public static void run(int port, String... words) throws IOException {
         try (BenchRespClient client = new BenchRespClient(port)) {
             client.send(new BenchRespRequest().command(words));
-            client.skip();
+            client.skipReply();
         }
     }
 
     /** As {@link #run}, for a command whose reply is an integer. */
-    public static long ask(int port, String... words) throws IOException {
+    public static long queryLong(int port, String... words) throws IOException {
         try (BenchRespClient client = new BenchRespClient(port)) {
             return client.number(words);
         }
     }
 
-    /** Sends a command whose reply is no array. */
+    /** Sends a command, and returns its reply. Array replies are not supported. */
     public BenchRespReply call(String... words) throws IOException {
         request.command(words);
         send();
-        byte type = link.next();
-        String line = link.line();
+        byte type = connection.readByte();
+        String line = connection.readLine();
         return switch (type) {
             case '+', ':' -> new BenchRespReply(BenchRespReply.Kind.TEXT, line);
             case '-' -> new BenchRespReply(BenchRespReply.Kind.ERROR, line);
@@ -58,13 +58,13 @@ public final class BenchRespClient implements Closeable {
         }
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {
-            bytes[i] = link.next();
+            bytes[i] = connection.readByte();
         }
-        link.take(2);
+        connection.take(2);
         return new BenchRespReply(BenchRespReply.Kind.TEXT, new String(bytes, StandardCharsets.ISO_8859_1));
     }
 
-    /** The answer's text; an error answer throws an exception. */
+    /** Sends a command, and returns the reply as text. Throws on an error reply. */
     public String text(String... words) throws IOException {
         BenchRespReply reply = call(words);
         if (reply.isError()) {
@@ -102,20 +102,20 @@ public final class BenchRespClient implements Closeable {
 
     /** Sends a prepared request, which can be sent again. */
     public void send(BenchRespRequest prepared) throws IOException {
-        link.send(prepared.bytes(), prepared.length());
+        connection.send(prepared.bytes(), prepared.length());
     }
 
     /** Reads the header of an array; -1 for nil. */
-    public int array() throws IOException {
-        byte type = link.next();
+    public int readArrayLength() throws IOException {
+        byte type = connection.readByte();
         int length = Math.toIntExact(readNumber(type));
         require(type == '*' || (type == '$' && length < 0), type);
         return length;
     }
 
     /** Reads an integer. */
-    public long integer() throws IOException {
-        byte type = link.next();
+    public long readInteger() throws IOException {
+        byte type = connection.readByte();
         long value = readNumber(type);
         require(type == ':', type);
         return value;
@@ -123,7 +123,7 @@ public final class BenchRespClient implements Closeable {
 
     /** Reads a complete bulk string; returns its length, -1 for nil. Its bytes are valid until the next read. */
     public int bulk() throws IOException {
-        byte type = link.next();
+        byte type = connection.readByte();
         int length = Math.toIntExact(readNumber(type));
         if (type == '_') {
             // Infinispan answers with the null of RESP3.
@@ -131,14 +131,14 @@ public final class BenchRespClient implements Closeable {
         }
         require(type == '$', type);
         if (length >= 0) {
-            bulkStart = link.take(length + 2);
+            bulkStart = connection.take(length + 2);
         }
         return length;
     }
 
     /** The buffer with the last bulk string. */
     public byte[] bytes() {
-        return link.bytes();
+        return connection.bytes();
     }
 
     /** The position of the last bulk string in {@link #bytes}. */
@@ -147,18 +147,18 @@ public final class BenchRespClient implements Closeable {
     }
 
     /** Reads one complete reply and ignores it; an error reply throws an exception. */
-    public void skip() throws IOException {
-        byte type = link.next();
+    public void skipReply() throws IOException {
+        byte type = connection.readByte();
         if (type == '+') {
             skipLine();
             return;
         }
         long number = readNumber(type);
         switch (type) {
-            case '$' -> link.take(number < 0 ? 0 : Math.toIntExact(number) + 2);
+            case '$' -> connection.take(number < 0 ? 0 : Math.toIntExact(number) + 2);
             case '*' -> {
                 for (int i = 0; i < number; i++) {
-                    skip();
+                    skipReply();
                 }
             }
             default -> require(type == ':', type);
@@ -168,11 +168,11 @@ public final class BenchRespClient implements Closeable {
     /** Reads the number at the end of the line; an error reply throws an exception with its text. */
     private long readNumber(byte type) throws IOException {
         if (type == '-') {
-            throw new MeasurementException("error reply: " + link.line());
+            throw new MeasurementException("error reply: " + connection.readLine());
         }
         long value = 0;
         boolean negative = false;
-        for (byte b = link.next(); b != '\n'; b = link.next()) {
+        for (byte b = connection.readByte(); b != '\n'; b = connection.readByte()) {
             if (b == '-') {
                 negative = true;
             } else if (b >= '0' && b <= '9') {
@@ -191,7 +191,7 @@ public final class BenchRespClient implements Closeable {
     }
 
     private void skipLine() throws IOException {
-        while (link.next() != '\n') {
+        while (connection.readByte() != '\n') {
             // the text of a status is not needed
         }
     }
@@ -202,6 +202,6 @@ public final class BenchRespClient implements Closeable {
 
     @Override
     public void close() throws IOException {
-        link.close();
+        connection.close();
     }
 }

@@ -2,7 +2,7 @@ package io.synap.bench.load;
 
 /** The reply to a control command. Arrays are not supported; integers are returned as text. */
 public record BenchRespReply(Kind kind, String text) {
-    /** The type of an answer. */
+    /** The reply type. */
     public enum Kind {
         TEXT,
         NIL,

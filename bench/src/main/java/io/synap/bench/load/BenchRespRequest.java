@@ -5,36 +5,38 @@ import java.util.Arrays;
 
 /** Encoded RESP commands. Confined to one thread. */
 public final class BenchRespRequest {
-    private static final byte[] END = {'\r', '\n'};
+    private static final byte[] CRLF = {'\r', '\n'};
     private static final int DIGITS_MAX = 10;
 
     private byte[] bytes = new byte[1 << 14];
     private int length;
 
-    /** Starts a command with this number of words; {@link #word} must be called once for each. */
-    public BenchRespRequest begin(int words) {
-        return head('*', words);
+    /**
+     * Starts a command with this many arguments, including its name; {@link #argument} must be called once for each.
+     */
+    public BenchRespRequest begin(int argumentCount) {
+        return writeHeader('*', argumentCount);
     }
 
-    public BenchRespRequest word(byte[] source, int from, int count) {
-        head('$', count);
+    public BenchRespRequest argument(byte[] source, int from, int count) {
+        writeHeader('$', count);
         put(source, from, count);
-        put(END, 0, END.length);
+        put(CRLF, 0, CRLF.length);
         return this;
     }
 
-    public BenchRespRequest word(byte[] word) {
-        return word(word, 0, word.length);
+    public BenchRespRequest argument(byte[] argument) {
+        return argument(argument, 0, argument.length);
     }
 
-    public BenchRespRequest word(String word) {
-        return word(word.getBytes(StandardCharsets.ISO_8859_1));
+    public BenchRespRequest argument(String argument) {
+        return argument(argument.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    public BenchRespRequest command(String... words) {
-        begin(words.length);
-        for (String word : words) {
-            word(word);
+    public BenchRespRequest command(String... arguments) {
+        begin(arguments.length);
+        for (String argument : arguments) {
+            argument(argument);
         }
         return this;
     }
@@ -55,7 +57,7 @@ public final class BenchRespRequest {
         length = 0;
     }
 
-    private BenchRespRequest head(char type, int number) {
+    private BenchRespRequest writeHeader(char type, int number) {
         reserve(DIGITS_MAX + 3);
         bytes[length++] = (byte) type;
         int end = length + digits(number);
@@ -65,7 +67,7 @@ public final class BenchRespRequest {
             rest /= 10;
         }
         length = end;
-        put(END, 0, END.length);
+        put(CRLF, 0, CRLF.length);
         return this;
     }
 

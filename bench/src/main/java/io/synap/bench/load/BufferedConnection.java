@@ -36,7 +36,7 @@ public final class BufferedConnection implements Closeable {
         out.clear();
     }
 
-    /** Sends the start of an array, past the request buffer. */
+    /** Sends the first {@code length} bytes of an array, bypassing the request buffer. */
     public void send(byte[] bytes, int length) throws IOException {
         socket.getOutputStream().write(bytes, 0, length);
     }
@@ -45,14 +45,14 @@ public final class BufferedConnection implements Closeable {
         send(bytes, bytes.length);
     }
 
-    byte next() throws IOException {
-        return (in.hasRemaining() ? in : need(1)).get();
+    byte readByte() throws IOException {
+        return (in.hasRemaining() ? in : ensureReadable(1)).get();
     }
 
-    /** The next line in Latin-1, without its end. */
-    public String line() throws IOException {
+    /** Reads the next line as Latin-1, without its terminator. */
+    public String readLine() throws IOException {
         StringBuilder line = new StringBuilder();
-        for (byte next = next(); next != '\n' && line.length() < BUFFER_BYTES; next = next()) {
+        for (byte next = readByte(); next != '\n' && line.length() < BUFFER_BYTES; next = readByte()) {
             if (next != '\r') {
                 line.append((char) (next & 0xff));
             }
@@ -62,7 +62,7 @@ public final class BufferedConnection implements Closeable {
 
     /** Consumes this many bytes, and returns their position in {@link #bytes}. They are valid until the next read. */
     public int take(int count) throws IOException {
-        int start = need(count).position();
+        int start = ensureReadable(count).position();
         skip(in, count);
         return in.arrayOffset() + start;
     }
@@ -74,7 +74,7 @@ public final class BufferedConnection implements Closeable {
     }
 
     /** Reads until the returned buffer has this many bytes remaining. Earlier positions in it become invalid. */
-    public ByteBuffer need(int count) throws IOException {
+    public ByteBuffer ensureReadable(int count) throws IOException {
         if (count < 0 || count > BUFFER_BYTES) {
             throw new MeasurementException("a reply of " + count + " bytes");
         }

@@ -29,14 +29,14 @@ public final class ClosedLoopGenerator {
         LoadThreads.runAll(slices);
     }
 
-    /** 80 % GET and 20 % SET of loaded keys. Returns the number of operations. */
-    public static long mixed(int port, long keys, int connections, Duration duration)
+    /** Sends 80 % GET and 20 % SET for loaded keys. Returns the number of operations. */
+    public static long runMixed(int port, long keys, int connections, Duration duration)
             throws IOException, InterruptedException {
-        return mixed(port, keys, connections, duration, SET_PERCENT);
+        return runMixed(port, keys, connections, duration, SET_PERCENT);
     }
 
-    /** The same with this many SET among a hundred operations. */
-    public static long mixed(int port, long keys, int connections, Duration duration, int setPercent)
+    /** Sends GET and SET with the given percentage of SET. Returns the number of operations. */
+    public static long runMixed(int port, long keys, int connections, Duration duration, int setPercent)
             throws IOException, InterruptedException {
         long deadline = System.nanoTime() + duration.toNanos();
         List<Callable<Long>> clients = new ArrayList<>();

@@ -21,7 +21,7 @@ public final class FixedRateSchedule {
         return startNanos + (long) (issued * nanosPerRequest);
     }
 
-    boolean due(long nowNanos) {
+    boolean isDue(long nowNanos) {
         return nextNanos() - nowNanos <= 0;
     }
 

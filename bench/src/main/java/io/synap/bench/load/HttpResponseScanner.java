@@ -12,8 +12,8 @@ final class HttpResponseScanner {
     private static final byte[] SUCCESS = "http/1.1 2".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] LENGTH = "content-length:".getBytes(StandardCharsets.US_ASCII);
 
-    private final Runnable answered;
-    /** The start of the present line of the head. */
+    private final Runnable onResponse;
+    /** The first bytes of the current status or header line. */
     private final byte[] line = new byte[64];
 
     private int lineLength;
@@ -21,8 +21,8 @@ final class HttpResponseScanner {
     private int contentLength = -1;
     private int bodyLeft;
 
-    HttpResponseScanner(Runnable answered) {
-        this.answered = answered;
+    HttpResponseScanner(Runnable onResponse) {
+        this.onResponse = onResponse;
     }
 
     void scan(ByteBuffer bytes) {
@@ -32,7 +32,7 @@ final class HttpResponseScanner {
                 bytes.position(bytes.position() + step);
                 bodyLeft -= step;
                 if (bodyLeft == 0) {
-                    answered.run();
+                    onResponse.run();
                 }
                 continue;
             }
@@ -70,7 +70,7 @@ final class HttpResponseScanner {
             inHeaders = false;
             bodyLeft = contentLength;
             if (bodyLeft == 0) {
-                answered.run();
+                onResponse.run();
             }
         }
     }

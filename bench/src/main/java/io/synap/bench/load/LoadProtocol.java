@@ -27,16 +27,19 @@ public enum LoadProtocol {
         }
     }
 
-    /** Reads the bytes of one connection, and calls {@code answered} for each reply. It throws if one is no success. */
-    Consumer<ByteBuffer> reader(Runnable answered) {
+    /**
+     * Returns a reply parser for one connection. It calls {@code onReply} for each reply, and throws on an error or nil
+     * reply.
+     */
+    Consumer<ByteBuffer> reader(Runnable onReply) {
         if (this == HTTP) {
-            return new HttpResponseScanner(answered)::scan;
+            return new HttpResponseScanner(onReply)::scan;
         }
         RespReplyScanner scanner = new RespReplyScanner(kind -> {
             if (kind == BenchRespReply.Kind.NIL) {
                 throw new MeasurementException("a key that was loaded is missing");
             }
-            answered.run();
+            onReply.run();
         });
         return bytes -> {
             scanner.scan(bytes);

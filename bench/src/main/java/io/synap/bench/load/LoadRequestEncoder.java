@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Encodes SET, GET, XADD and their like in HTTP for the numbered keys {@code key:000000000042}, which have 16 bytes like those of
- * redis-benchmark. Values are 64 letters that depend only on the key. Confined to one thread.
+ * Encodes SET, GET, XADD and HTTP PUT and GET requests for numbered keys such as {@code key:000000000042}, which have
+ * 16 bytes as in redis-benchmark. Values are 64 letters derived from the key. Confined to one thread.
  */
 public final class LoadRequestEncoder {
     public static final int KEY_BYTES = 16;

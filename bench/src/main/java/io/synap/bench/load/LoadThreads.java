@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** The threads of a load, whose first failure is thrown on the measuring thread. Confined to the measuring thread. */
+/**
+ * A thread pool for load generators. The first task failure is rethrown on the measuring thread. Confined to the
+ * measuring thread.
+ */
 public final class LoadThreads implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(2);
 
@@ -62,7 +65,7 @@ public final class LoadThreads implements AutoCloseable {
         });
     }
     /** Waits this long, or throws the first failure of a started task. */
-    public void pass(Duration time) throws IOException, InterruptedException {
+    public void runFor(Duration time) throws IOException, InterruptedException {
         try {
             failure.get(time.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
@@ -78,7 +81,7 @@ public final class LoadThreads implements AutoCloseable {
             if (System.nanoTime() - deadline > 0) {
                 return false;
             }
-            pass(POLL);
+            runFor(POLL);
         }
         return true;
     }
@@ -87,7 +90,7 @@ public final class LoadThreads implements AutoCloseable {
         if (!await(() -> tasks.stream().allMatch(Future::isDone), timeout)) {
             throw new MeasurementException("the server did not answer within " + timeout.toSeconds() + " s");
         }
-        pass(Duration.ZERO);
+        runFor(Duration.ZERO);
     }
 
     private static IOException unwrap(ExecutionException e) throws InterruptedException {

@@ -17,7 +17,10 @@ import java.util.SplittableRandom;
 public final class LogLineGenerator {
     private static final List<String> SERVICES = List.of("cart", "stock", "search", "mail", "login", "ship", "bill");
 
-    /** {@code #} is a number below 1,000, {@code @} an address, and {@code $} an id. */
+    /**
+     * Message templates: {@code #} stands for a number below 1,000, {@code @} for an IP address, and {@code $} for an
+     * id.
+     */
     private static final List<String> ERRORS = List.of(
             "cannot reach @:5432: connection refused, attempt #",
             "payment $ failed after # ms with java.net.SocketTimeoutException",
@@ -56,7 +59,7 @@ public final class LogLineGenerator {
         random = new SplittableRandom(seed);
     }
 
-    /** Lines whose times are spread evenly over a range of milliseconds since 1970. */
+    /** Generates lines whose timestamps are spread evenly over a range of epoch milliseconds. */
     public String text(int lines, long fromMillis, long toMillis) {
         StringBuilder text = new StringBuilder(lines * 128);
         for (int i = 0; i < lines; i++) {
@@ -96,12 +99,12 @@ public final class LogLineGenerator {
     private void appendEntry(StringBuilder text) {
         int kind = random.nextInt(100);
         String template = oneOf(kind < 2 ? ERRORS : kind < 5 ? WARNINGS : INFOS);
-        // A statement is in one class.
-        int place = template.length();
-        String service = SERVICES.get(place % SERVICES.size());
+        // Derives the logger from the template, so that a message always comes from the same class.
+        int loggerIndex = template.length();
+        String service = SERVICES.get(loggerIndex % SERVICES.size());
         text.append(" [").append(oneOf(THREADS)).append(1 + random.nextInt(16));
         text.append(kind < 2 ? "] ERROR " : kind < 5 ? "] WARN  " : "] INFO  ");
-        text.append("com.shop.").append(service).append('.').append(CLASSES.get(place % CLASSES.size()));
+        text.append("com.shop.").append(service).append('.').append(CLASSES.get(loggerIndex % CLASSES.size()));
         fill(template, text.append(" - "));
         if (kind == 0) {
             fill(oneOf(EXCEPTIONS), text.append('\n'));

@@ -36,9 +36,9 @@ public final class LoopbackSockets {
         return channel;
     }
 
-    /** Sends a request, and returns this many bytes of the answer. Both are Latin-1. */
-    public static String exchange(Socket socket, String request, int answerBytes) throws IOException {
+    /** Sends a request, and returns this many bytes of the response. Both are Latin-1. */
+    public static String exchange(Socket socket, String request, int responseBytes) throws IOException {
         socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
-        return new String(socket.getInputStream().readNBytes(answerBytes), StandardCharsets.ISO_8859_1);
+        return new String(socket.getInputStream().readNBytes(responseBytes), StandardCharsets.ISO_8859_1);
     }
 }

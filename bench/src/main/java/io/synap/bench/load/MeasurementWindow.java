@@ -8,7 +8,7 @@ public interface MeasurementWindow {
     void begin(long nowNanos);
 
     /** Returns false to end the run. */
-    boolean open(long nowNanos);
+    boolean isOpen(long nowNanos);
 
     static MeasurementWindow of(Duration duration) {
         return new MeasurementWindow() {
@@ -20,7 +20,7 @@ public interface MeasurementWindow {
             }
 
             @Override
-            public boolean open(long nowNanos) {
+            public boolean isOpen(long nowNanos) {
                 return nowNanos - end < 0;
             }
         };

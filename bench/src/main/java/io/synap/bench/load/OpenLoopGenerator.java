@@ -26,15 +26,11 @@ import org.HdrHistogram.Histogram;
 public final class OpenLoopGenerator {
     private static final Duration WARM_UP = Duration.ofSeconds(1);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
-    private static final long TURN_NANOS = 50_000;
+    private static final long POLL_NANOS = 50_000;
     private static final int SET_PERCENT = 20;
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
-    /**
-     * The load and its target server.
-     *
-     * @param setPercent how many of a hundred requests are SET; the others are GET
-     */
+    /** The load and its target server. @param setPercent the percentage of requests that are SET; the rest are GET */
     public record Plan(
             int port,
             double requestsPerSecond,
@@ -54,9 +50,9 @@ public final class OpenLoopGenerator {
     }
 
     /**
-     * The latencies from the scheduled times, the delays of the generator itself, and the cores it used.
+     * The latencies from the scheduled send times, the generator's own scheduling lag, and the cores it used.
      *
-     * @param answeredPerSecond the measured requests, over the time until the last of them was answered
+     * @param answeredPerSecond the number of measured requests divided by the time until the last reply
      */
     public record Outcome(
             Histogram latencyNanos, Histogram latenessNanos, double generatorCores, double answeredPerSecond) {}
@@ -67,7 +63,7 @@ public final class OpenLoopGenerator {
     private final Histogram lateness = new Histogram(LATENCY_NANOS_MAX, 3);
     private final List<PipelinedLoadConnection> connections = new ArrayList<>();
     private long measuredFrom = Long.MAX_VALUE;
-    private int turn;
+    private int nextConnection;
 
     public OpenLoopGenerator(Plan plan) {
         this.plan = plan;
@@ -77,7 +73,7 @@ public final class OpenLoopGenerator {
     public Outcome run(MeasurementWindow window) throws IOException {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < plan.connections(); i++) {
-                connections.add(new PipelinedLoadConnection(plan.port(), plan.loadProtocol(), this::answered));
+                connections.add(new PipelinedLoadConnection(plan.port(), plan.loadProtocol(), this::recordLatency));
                 connections.getLast().register(selector);
             }
             return measure(window, selector);
@@ -95,18 +91,18 @@ public final class OpenLoopGenerator {
         long begin = start + plan.warmUp().toNanos();
         boolean started = false;
         long now = start;
-        while (!started || window.open(now)) {
+        while (!started || window.isOpen(now)) {
             if (!started && now - begin >= 0) {
                 measuredFrom = now;
                 window.begin(now);
                 started = true;
             }
             sendDue(schedule, now);
-            pump(selector);
-            rest(schedule);
+            sendAndReceive(selector);
+            pauseIfIdle(schedule);
             now = System.nanoTime();
         }
-        // If this thread was held up at the end, the requests of that time are still to be sent.
+        // Sends the requests that became due if this thread stalled at the end of the window.
         sendDue(schedule, now);
         long cpu = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - cpuBefore;
         drain(selector, now);
@@ -115,20 +111,20 @@ public final class OpenLoopGenerator {
     }
 
     private void sendDue(FixedRateSchedule schedule, long now) {
-        while (schedule.due(now)) {
-            long intended = schedule.nextNanos();
+        while (schedule.isDue(now)) {
+            long scheduledNanos = schedule.nextNanos();
             schedule.issue();
-            PipelinedLoadConnection connection = connections.get(turn);
-            turn = (turn + 1) % connections.size();
+            PipelinedLoadConnection connection = connections.get(nextConnection);
+            nextConnection = (nextConnection + 1) % connections.size();
             long key = random.nextLong(plan.keys());
-            connection.request(key, random.nextInt(100) < plan.setPercent(), intended);
-            if (measured(intended)) {
-                lateness.recordValue(Math.min(now - intended, LATENCY_NANOS_MAX));
+            connection.request(key, random.nextInt(100) < plan.setPercent(), scheduledNanos);
+            if (isMeasured(scheduledNanos)) {
+                lateness.recordValue(Math.min(now - scheduledNanos, LATENCY_NANOS_MAX));
             }
         }
     }
 
-    private void pump(Selector selector) throws IOException {
+    private void sendAndReceive(Selector selector) throws IOException {
         for (PipelinedLoadConnection connection : connections) {
             connection.send();
         }
@@ -143,20 +139,20 @@ public final class OpenLoopGenerator {
         }
     }
 
-    private void answered(long intended, long now) {
-        if (measured(intended)) {
-            latency.recordValue(Math.clamp(now - intended, 0, LATENCY_NANOS_MAX));
+    private void recordLatency(long scheduledNanos, long now) {
+        if (isMeasured(scheduledNanos)) {
+            latency.recordValue(Math.clamp(now - scheduledNanos, 0, LATENCY_NANOS_MAX));
         }
     }
 
-    private boolean measured(long intended) {
-        return measuredFrom != Long.MAX_VALUE && intended - measuredFrom >= 0;
+    private boolean isMeasured(long scheduledNanos) {
+        return measuredFrom != Long.MAX_VALUE && scheduledNanos - measuredFrom >= 0;
     }
 
-    private static void rest(FixedRateSchedule schedule) {
+    private static void pauseIfIdle(FixedRateSchedule schedule) {
         long untilNext = schedule.nextNanos() - System.nanoTime();
         if (untilNext > 0) {
-            LockSupport.parkNanos(Math.min(untilNext, TURN_NANOS));
+            LockSupport.parkNanos(Math.min(untilNext, POLL_NANOS));
         }
     }
 
@@ -165,8 +161,8 @@ public final class OpenLoopGenerator {
             if (System.nanoTime() - end > DRAIN_TIMEOUT.toNanos()) {
                 throw new MeasurementException(outstanding() + " requests were never answered");
             }
-            pump(selector);
-            LockSupport.parkNanos(TURN_NANOS);
+            sendAndReceive(selector);
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 

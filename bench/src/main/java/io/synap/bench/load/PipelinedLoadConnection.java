@@ -23,16 +23,16 @@ public final class PipelinedLoadConnection implements Closeable {
     /** Enough for about eight seconds of 20,000 requests per second on one connection. */
     private static final int SEND_BUFFER_BYTES_MAX = 1 << 24;
 
-    /** Is notified of each reply, with the scheduled time of its request and the current time. */
+    /** A listener for replies, which receives the request's scheduled time and the current time. */
     interface Answers {
-        void answered(long intendedNanos, long nowNanos);
+        void onReply(long intendedNanos, long nowNanos);
     }
 
     private final SocketChannel channel;
     private final LoadProtocol loadProtocol;
     private final LoadRequestEncoder requests = new LoadRequestEncoder();
     private final Consumer<ByteBuffer> reader;
-    private final LongQueue intended = new LongQueue();
+    private final LongQueue scheduledTimes = new LongQueue();
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BUFFER_BYTES);
     private ByteBuffer out = ByteBuffer.allocateDirect(SEND_BUFFER_BYTES);
     private long receivedAt;
@@ -41,9 +41,9 @@ public final class PipelinedLoadConnection implements Closeable {
         this(port, loadProtocol, (_, _) -> {});
     }
 
-    PipelinedLoadConnection(int port, LoadProtocol loadProtocol, Answers answers) throws IOException {
+    PipelinedLoadConnection(int port, LoadProtocol loadProtocol, Answers replyListener) throws IOException {
         this.loadProtocol = loadProtocol;
-        reader = loadProtocol.reader(() -> answers.answered(intended.remove(), receivedAt));
+        reader = loadProtocol.reader(() -> replyListener.onReply(scheduledTimes.remove(), receivedAt));
         channel = LoopbackSockets.channel(port);
     }
 
@@ -59,18 +59,18 @@ public final class PipelinedLoadConnection implements Closeable {
     void request(long key, boolean write, long intendedNanos) {
         reserve(LoadRequestEncoder.REQUEST_BYTES_MAX);
         loadProtocol.request(requests, out, key, write);
-        intended.add(intendedNanos);
+        scheduledTimes.add(intendedNanos);
     }
 
     long outstanding() {
-        return intended.size();
+        return scheduledTimes.size();
     }
 
     /** Sends one encoded request, and does not wait for its reply. */
     public void send(byte[] request) throws IOException {
         reserve(request.length);
         out.put(request);
-        intended.add(0);
+        scheduledTimes.add(0);
         send();
     }
 
@@ -103,7 +103,7 @@ public final class PipelinedLoadConnection implements Closeable {
         while (out.remaining() < bytes) {
             if (out.capacity() >= SEND_BUFFER_BYTES_MAX) {
                 throw new MeasurementException(
-                        "the server has stopped reading: " + intended.size() + " requests are waiting");
+                        "the server has stopped reading: " + scheduledTimes.size() + " requests are waiting");
             }
             out = ByteBuffer.allocateDirect(out.capacity() * 2).put(out.flip());
         }

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Uses redis-benchmark, Redis' benchmark tool, for both servers, so that neither is measured with a client made for the
- * other. It exits with code 1 at the first error reply, which fails the row. Thread-safe.
+ * Runs redis-benchmark, so that all servers are measured with the same client. The tool exits with code 1 at the first
+ * error reply, which fails the row. Thread-safe.
  *
- * @param options further ones, such as {@code --tls}
+ * @param options additional command-line options, such as {@code --tls}
  */
 public record RedisBenchmarkRunner(ChildProcessRegistry children, int clients, List<String> options) {
     public static final String PROGRAM = "redis-benchmark";
@@ -36,12 +36,12 @@ public record RedisBenchmarkRunner(ChildProcessRegistry children, int clients, L
         return parseRate(output, operation);
     }
 
-    /** As {@link #run}, with the server's CPU time. That of redis-benchmark is not measured. */
+    /** As {@link #run}, and also measures the server's CPU time. The client's CPU time is not measured. */
     public OperationCost cost(int port, String operation, int pipeline, long count, ServerCpuClock cpu)
             throws IOException, InterruptedException {
         CpuStopwatch watch = new CpuStopwatch(cpu);
         double perSecond = run(port, operation, pipeline, count);
-        return new OperationCost(perSecond, watch.per(count).serverMicros(), 0);
+        return new OperationCost(perSecond, watch.costPerOperation(count).serverMicros(), 0);
     }
 
     /** As {@link #run}, for any command. redis-benchmark replaces {@code __rand_int__} with a number of the key space. */

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 public final class RespReplyScanner {
     private static final int ERROR_TEXT_MAX = 200;
 
-    /** Is notified of each complete reply. */
+    /** A listener for complete replies. */
     public interface Listener {
         void reply(BenchRespReply.Kind kind);
     }

@@ -14,12 +14,12 @@ public final class ThrottlingProxy implements AutoCloseable {
     private static final int CHUNK_BYTES = 16 << 10;
 
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-    private final int target;
+    private final int targetPort;
     private final long bytesPerSecond;
     private final LongAdder received = new LongAdder();
 
-    public ThrottlingProxy(int target, long bytesPerSecond) throws IOException {
-        this.target = target;
+    public ThrottlingProxy(int targetPort, long bytesPerSecond) throws IOException {
+        this.targetPort = targetPort;
         this.bytesPerSecond = bytesPerSecond;
         Thread.startVirtualThread(this::accept);
     }
@@ -37,16 +37,16 @@ public final class ThrottlingProxy implements AutoCloseable {
         try {
             while (true) {
                 Socket client = listener.accept();
-                Socket server = new Socket(InetAddress.getLoopbackAddress(), target);
-                Thread.startVirtualThread(() -> pass(client, server, false));
-                Thread.startVirtualThread(() -> pass(server, client, true));
+                Socket server = new Socket(InetAddress.getLoopbackAddress(), targetPort);
+                Thread.startVirtualThread(() -> forward(client, server, false));
+                Thread.startVirtualThread(() -> forward(server, client, true));
             }
         } catch (IOException e) {
             // The measurement is over, or it fails because nothing is received.
         }
     }
 
-    private void pass(Socket from, Socket to, boolean slowly) {
+    private void forward(Socket from, Socket to, boolean throttled) {
         byte[] chunk = new byte[CHUNK_BYTES];
         try (from;
                 to) {
@@ -54,7 +54,7 @@ public final class ThrottlingProxy implements AutoCloseable {
             OutputStream out = to.getOutputStream();
             for (int read = in.read(chunk); read >= 0; read = in.read(chunk)) {
                 out.write(chunk, 0, read);
-                if (slowly) {
+                if (throttled) {
                     received.add(read);
                     LockSupport.parkNanos(read * 1_000_000_000L / bytesPerSecond);
                 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Uses wrk for HTTP, with one thread and fifty connections. Thread-safe. */
+/** Runs the HTTP load generator wrk with one thread and the given number of connections. Thread-safe. */
 public record WrkRunner(ChildProcessRegistry children, int connections) {
     private static final Pattern REQUESTS = Pattern.compile("\\s*(\\d+) requests in .*");
     private static final Pattern RATE = Pattern.compile("Requests/sec:\\s*([0-9.]+)");

@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * One event loop against several in the same server, so that both run the same compiled code. Confined to the measuring thread.
+ * Compares the throughput of one event loop and of several within one server process, so that both run the same
+ * JIT-compiled code. Confined to the measuring thread.
  */
 public final class EventLoopScalingBenchmark implements BenchmarkScenario {
     private static final int KEYS = 500_000;
@@ -29,7 +30,7 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
     private static final Duration SLICE = Duration.ofMillis(400);
     private static final String VALUE = "v".repeat(LoadRequestEncoder.VALUE_BYTES);
     private static final String SCRIPT = "return redis.call('INCR', KEYS[1])";
-    // The kernel keeps 15 bytes of a thread's name.
+    // The kernel truncates thread names to 15 bytes.
     private static final String LOOP_THREAD = "vert.x-eventloo";
     private static final String LOG_THREAD = "synap-log";
 
@@ -56,7 +57,7 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         measure(env, false, List.of(new Work("declared", "EVAL, declared keys only", eval.load())));
     }
 
-    private void measure(BenchmarkEnvironment env, boolean undeclaredKeys, List<Work> works)
+    private void measure(BenchmarkEnvironment env, boolean undeclaredKeys, List<Work> workloads)
             throws IOException, InterruptedException {
         List<String> settings = new ArrayList<>(List.of(
                 "server.event_loops=" + loops,
@@ -65,61 +66,61 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         if (!undeclaredKeys) {
             settings.add("scripts.undeclared_keys=false");
         }
-        BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC, settings.toArray(String[]::new));
+        BenchServer server = env.startSynap(BenchPersistenceMode.EVERYSEC, settings.toArray(String[]::new));
         ClosedLoopGenerator.load(server.port(), 0, KEYS, 2);
-        List<SocketChannel> all = new ArrayList<>();
+        List<SocketChannel> allConnections = new ArrayList<>();
         try {
-            // The server assigns connections to its loops in turn.
-            List<SocketChannel> ofOneLoop = new ArrayList<>();
+            // The server assigns connections to event loops round-robin.
+            List<SocketChannel> singleLoopConnections = new ArrayList<>();
             for (int i = 0; i < loops * CONNECTIONS_PER_LOOP; i++) {
-                all.add(LoopbackSockets.channel(server.port()));
+                allConnections.add(LoopbackSockets.channel(server.port()));
                 if (i % loops == 0) {
-                    ofOneLoop.add(all.getLast());
+                    singleLoopConnections.add(allConnections.getLast());
                 }
             }
-            for (Work work : works) {
-                var _ = work.load().run(ofOneLoop, WARM_UP);
-                var _ = work.load().run(all, SLICE);
+            for (Work work : workloads) {
+                var _ = work.load().run(singleLoopConnections, WARM_UP);
+                var _ = work.load().run(allConnections, SLICE);
             }
             for (int round = 0; round < env.rounds(); round++) {
-                for (Work work : works) {
+                for (Work work : workloads) {
                     for (List<SocketChannel> connections :
-                            env.turns(round, List.of(ofOneLoop, all), _ -> server.name())) {
-                        slice(env, server, work, connections);
+                            env.inRoundOrder(round, List.of(singleLoopConnections, allConnections), _ -> server.name())) {
+                        measureSlice(env, server, work, connections);
                     }
                 }
             }
         } finally {
-            for (SocketChannel connection : all) {
+            for (SocketChannel connection : allConnections) {
                 connection.close();
             }
         }
         env.stopAll();
     }
 
-    private static void slice(BenchmarkEnvironment env, BenchServer server, Work work, List<SocketChannel> connections)
+    private static void measureSlice(BenchmarkEnvironment env, BenchServer server, Work work, List<SocketChannel> connections)
             throws IOException, InterruptedException {
-        int busy = connections.size() / CONNECTIONS_PER_LOOP;
+        int activeLoops = connections.size() / CONNECTIONS_PER_LOOP;
         ThreadCpuSampler threads = new ThreadCpuSampler(List.of(Path.of("/proc/" + server.pid())));
         var _ = threads.read();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         double operations = work.load().run(connections, SLICE);
-        long nanos = System.nanoTime() - began;
+        long nanos = System.nanoTime() - startNanos;
         var _ = threads.read();
-        List<Long> ofLoops = threads.lastIntervalNanos(LOOP_THREAD);
-        long loopNanos = ofLoops.stream().mapToLong(each -> each).sum();
-        if (ofLoops.stream().filter(each -> each > loopNanos / (4L * busy)).count() != busy) {
-            throw new MeasurementException("the load has not reached " + busy + " event loops: " + ofLoops);
+        List<Long> cpuNanosPerLoop = threads.lastIntervalNanos(LOOP_THREAD);
+        long loopNanos = cpuNanosPerLoop.stream().mapToLong(each -> each).sum();
+        if (cpuNanosPerLoop.stream().filter(each -> each > loopNanos / (4L * activeLoops)).count() != activeLoops) {
+            throw new MeasurementException("the load has not reached " + activeLoops + " event loops: " + cpuNanosPerLoop);
         }
-        String id = "scaling.loops." + work.id() + "." + busy;
-        String title = work.title() + ", " + busy + (busy == 1 ? " loop" : " loops");
-        env.own(id + ".throughput", title, "op/s").unguarded().add(operations * 1e9 / nanos);
-        env.own(id + ".cpu", title + ", event loops", "ns CPU/op").unguarded().add(loopNanos / operations);
+        String id = "scaling.loops." + work.id() + "." + activeLoops;
+        String title = work.title() + ", " + activeLoops + (activeLoops == 1 ? " loop" : " loops");
+        env.synapMetric(id + ".throughput", title, "op/s").unguarded().add(operations * 1e9 / nanos);
+        env.synapMetric(id + ".cpu", title + ", event loops", "ns CPU/op").unguarded().add(loopNanos / operations);
         if (!work.id().equals("get")) {
             long logNanos = threads.lastIntervalNanos(LOG_THREAD).stream()
                     .mapToLong(each -> each)
                     .sum();
-            env.own(id + ".log", title + ", log writer", "ns CPU/op")
+            env.synapMetric(id + ".log", title + ", log writer", "ns CPU/op")
                     .unguarded()
                     .add(logNanos / operations);
         }

@@ -1,4 +1,4 @@
-/** One event loop against several: the row and its load. */
+/** The event loop scaling benchmark and its load generator. */
 @NullMarked
 package io.synap.bench.loops;
 

@@ -5,14 +5,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The data that a connection must receive: a repeating cycle of items with the same length. All bytes are compared in
- * large blocks, which is much faster than parsing. Unexpected data ends the measurement. Confined to one thread.
+ * Verifies that a connection receives a repeating cycle of equal-length items. Bytes are compared in large blocks,
+ * which is much faster than parsing. Unexpected data fails the measurement. Confined to one thread.
  */
 final class ByteStreamVerifier {
     /** Short cycles are repeated up to this size, so that a read is compared in few steps. */
     private static final int SPAN_BYTES = 1 << 16;
 
-    private static final int SHOWN_BYTES = 100;
+    private static final int EXCERPT_BYTES = 100;
 
     private final ByteBuffer span;
     private final int itemBytes;
@@ -65,29 +65,29 @@ final class ByteStreamVerifier {
         int length = Math.min(in.remaining(), span.capacity() - position);
         span.clear().limit(position + length).position(position);
         int difference = in.mismatch(span);
-        int same = difference < 0 ? length : Math.min(difference, length);
-        in.position(in.position() + same);
-        bytes += same;
-        position = (position + same) % span.capacity();
-        if (same < length) {
-            differ(in);
+        int matchedBytes = difference < 0 ? length : Math.min(difference, length);
+        in.position(in.position() + matchedBytes);
+        bytes += matchedBytes;
+        position = (position + matchedBytes) % span.capacity();
+        if (matchedBytes < length) {
+            handleMismatch(in);
         }
     }
 
-    private void differ(ByteBuffer in) {
+    private void handleMismatch(ByteBuffer in) {
         int partial = position % itemBytes;
-        if (partial >= serverPing.length || !beginAlike(partial) || in.get(in.position()) != serverPing[partial]) {
+        if (partial >= serverPing.length || !matchesPingPrefix(partial) || in.get(in.position()) != serverPing[partial]) {
             throw unexpected(in);
         }
-        // The start of an interjection was mistaken for that of an item, because PING and PONG of NATS start with the
-        // same letter.
+        // Rewinds over the ping's prefix, which matched the start of an item: NATS PING and PONG begin with the same
+        // letter.
         position -= partial;
         bytes -= partial;
         pingOffset = partial;
         matchPingByte(in.get());
     }
 
-    private boolean beginAlike(int length) {
+    private boolean matchesPingPrefix(int length) {
         for (int i = 0; i < length; i++) {
             if (span.get(position - length + i) != serverPing[i]) {
                 return false;
@@ -108,9 +108,9 @@ final class ByteStreamVerifier {
     }
 
     private static MeasurementException unexpected(ByteBuffer in) {
-        byte[] shown = new byte[Math.min(in.remaining(), SHOWN_BYTES)];
-        in.get(shown);
+        byte[] excerpt = new byte[Math.min(in.remaining(), EXCERPT_BYTES)];
+        in.get(excerpt);
         return new MeasurementException("the received data differs from the published data: "
-                + new String(shown, StandardCharsets.ISO_8859_1).strip());
+                + new String(excerpt, StandardCharsets.ISO_8859_1).strip());
     }
 }

@@ -15,14 +15,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One publisher and several subscribers, each with a connection, as fast as the server allows. The publisher and the
- * subscribers have one thread each. Every delivery is compared and counted; a missing, repeated or different one fails
- * the run. Confined to the measuring thread.
+ * Generates pub/sub fan-out load at the maximum rate, with one publisher and several subscribers on separate
+ * connections. One thread publishes, and one serves all subscribers. A missing, duplicate or corrupt delivery fails the
+ * run. Confined to the measuring thread.
  */
 public final class FanoutLoadGenerator {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
     private static final int READ_BYTES = 1 << 12;
-    private static final long BEHIND_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
+    private static final long BACKPRESSURE_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
 
     /**
      * The load to generate.
@@ -84,38 +84,38 @@ public final class FanoutLoadGenerator {
             throws IOException, InterruptedException {
         Future<?> receiving = threads.start(loadSubscribers::run);
         Future<?> sending = threads.start(publisher);
-        threads.pass(plan.warmUp());
+        threads.runFor(plan.warmUp());
         long receivedBefore = loadSubscribers.received();
         CpuStopwatch watch = new CpuStopwatch(cpu);
-        threads.pass(plan.measured());
+        threads.runFor(plan.measured());
         long received = loadSubscribers.received() - receivedBefore;
-        OperationCost cost = watch.per(received);
+        OperationCost cost = watch.costPerOperation(received);
 
         stopped = true;
         threads.join(List.of(sending), DRAIN_TIMEOUT);
-        var _ = threads.await(() -> loadSubscribers.slowest() >= sent.get(), DRAIN_TIMEOUT);
-        requireExact(loadSubscribers);
+        var _ = threads.await(() -> loadSubscribers.minReceived() >= sent.get(), DRAIN_TIMEOUT);
+        requireExactDeliveryCount(loadSubscribers);
         loadSubscribers.end();
         threads.join(List.of(receiving), DRAIN_TIMEOUT);
-        requireExact(loadSubscribers);
+        requireExactDeliveryCount(loadSubscribers);
         if (received == 0) {
             throw new MeasurementException("no message was delivered during the measurement");
         }
         return new Outcome(cost, loadSubscribers.received());
     }
 
-    /** Sends a batch, reads its answers, and sends the next one. It waits while the slowest subscriber is too far behind. */
+    /** Publishes one batch at a time and reads its replies. Pauses while the slowest subscriber lags too far. */
     private void publish(PubSubConnection publisher, PubSubBenchTraffic benchTraffic, FanoutLoadSubscribers loadSubscribers)
             throws IOException {
         byte[] all = benchTraffic.requests();
         ByteBuffer requests = ByteBuffer.allocateDirect(all.length).put(all);
         ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
         int batchBytes = all.length / benchTraffic.batches();
-        long aheadMax = plan.aheadBytesMax() / benchTraffic.pushBytes();
+        long lagMessagesMax = plan.aheadBytesMax() / benchTraffic.pushBytes();
         long batches = 0;
         while (!stopped) {
-            if (sent.getPlain() + plan.pipeline() - loadSubscribers.slowest() > aheadMax) {
-                LockSupport.parkNanos(BEHIND_PAUSE_NANOS);
+            if (sent.getPlain() + plan.pipeline() - loadSubscribers.minReceived() > lagMessagesMax) {
+                LockSupport.parkNanos(BACKPRESSURE_PAUSE_NANOS);
                 continue;
             }
             int from = requests.limit() == requests.capacity() ? 0 : requests.limit();
@@ -126,7 +126,7 @@ public final class FanoutLoadGenerator {
         }
     }
 
-    private void requireExact(FanoutLoadSubscribers loadSubscribers) {
+    private void requireExactDeliveryCount(FanoutLoadSubscribers loadSubscribers) {
         long expected = sent.get() * plan.subscribers();
         if (loadSubscribers.received() != expected) {
             throw new MeasurementException(

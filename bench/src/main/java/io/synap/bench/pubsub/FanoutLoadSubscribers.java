@@ -18,20 +18,25 @@ import java.util.concurrent.locks.LockSupport;
 final class FanoutLoadSubscribers implements AutoCloseable {
     private static final int READ_BYTES = 1 << 18;
     /**
-     * The pause between two turns, so that one read returns many messages; otherwise mostly wake-ups would be measured.
+     * The pause between polls, so that one read returns many messages. Without it, wake-ups would dominate the
+     * measurement.
      */
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private final PubSubBenchTraffic benchTraffic;
     private final Selector selector = Selector.open();
-    private final List<Receiver> all = new ArrayList<>();
+    private final List<Receiver> receivers = new ArrayList<>();
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
-    private int open;
-    private boolean asked;
+    private int activeCount;
+    private boolean finalRequestSent;
 
     private volatile boolean ending;
 
-    /** @param received written only by the thread, read by others */
+    /**
+     * A subscriber connection.
+     *
+     * @param received the message count; written only by the subscriber thread, read by others
+     */
     private record Receiver(PubSubConnection link, AtomicLong received) {}
 
     FanoutLoadSubscribers(PubSubBenchTraffic benchTraffic) throws IOException {
@@ -41,63 +46,66 @@ final class FanoutLoadSubscribers implements AutoCloseable {
     /** Connects one more subscriber; must be called before {@link #run}. */
     void add(int port) throws IOException {
         Receiver receiver = new Receiver(PubSubConnection.subscriber(port, benchTraffic), new AtomicLong());
-        all.add(receiver);
+        receivers.add(receiver);
         receiver.link.register(selector, receiver);
     }
 
     /** The total number of received messages. */
     long received() {
         long sum = 0;
-        for (Receiver receiver : all) {
+        for (Receiver receiver : receivers) {
             sum += receiver.received.getAcquire();
         }
         return sum;
     }
 
     /** The number of messages that the slowest subscriber has received. */
-    long slowest() {
+    long minReceived() {
         long least = Long.MAX_VALUE;
-        for (Receiver receiver : all) {
+        for (Receiver receiver : receivers) {
             least = Math.min(least, receiver.received.getAcquire());
         }
         return least;
     }
 
-    /** Requests a last answer for each subscriber, which shows that no more messages follow. Then {@link #run} ends. */
+    /**
+     * Makes each subscriber send a final request, whose reply proves that no more messages follow. Then {@link #run}
+     * returns.
+     */
     void end() {
         ending = true;
         selector.wakeup();
     }
 
-    /** Receives until all subscribers have their last answer. */
+    /** Receives until every subscriber has its final reply. */
     void run() throws IOException {
-        open = all.size();
-        while (open > 0) {
-            selector.select(this::ready);
+        activeCount = receivers.size();
+        while (activeCount > 0) {
+            selector.select(this::onReadable);
             LockSupport.parkNanos(PAUSE_NANOS);
-            if (ending && !asked) {
-                asked = true;
-                askLast();
+            if (ending && !finalRequestSent) {
+                finalRequestSent = true;
+                sendFinalRequests();
             }
         }
     }
 
-    private void askLast() throws IOException {
-        for (Receiver receiver : all) {
-            receiver.link.expect(benchTraffic.last());
-            receiver.link.send(ByteBuffer.wrap(benchTraffic.benchProtocol().lastRequest()));
+    private void sendFinalRequests() throws IOException {
+        for (Receiver receiver : receivers) {
+            receiver.link.expect(benchTraffic.finalReplyVerifier());
+            receiver.link.send(ByteBuffer.wrap(benchTraffic.benchProtocol().finalRequest()));
         }
     }
 
-    private void ready(SelectionKey key) {
+    private void onReadable(SelectionKey key) {
         Receiver receiver = (Receiver) key.attachment();
         try {
             long items = receiver.link.receive(in);
-            if (!asked) {
+            if (!finalRequestSent) {
                 receiver.received.setRelease(items);
             } else if (items > 0) {
                 key.cancel();
-                open--;
+                activeCount--;
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -106,7 +114,7 @@ final class FanoutLoadSubscribers implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (Receiver receiver : all) {
+        for (Receiver receiver : receivers) {
             receiver.link.close();
         }
         selector.close();

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The text protocol of NATS: PUB, SUB, MSG. NATS does not answer publishing, so a PING follows each batch; its PONG
- * shows that the server has processed the batch. Thread-safe, no state.
+ * The NATS text protocol: PUB, SUB, MSG. NATS does not acknowledge PUB, so a PING follows each batch; its PONG confirms
+ * that the server has processed the batch. Thread-safe, no state.
  */
 public final class NatsPubSubProtocol implements PubSubBenchProtocol {
     private static final String CONNECT = """
@@ -20,13 +20,13 @@ public final class NatsPubSubProtocol implements PubSubBenchProtocol {
     private static final int FIRST_SID = 10_000;
 
     @Override
-    public void open(BufferedConnection link) throws IOException {
-        link.send(BenchRespClient.ascii(CONNECT));
-        awaitPong(link);
+    public void open(BufferedConnection connection) throws IOException {
+        connection.send(BenchRespClient.ascii(CONNECT));
+        awaitPong(connection);
     }
 
     @Override
-    public void subscribe(BufferedConnection link, PubSubBenchTopology benchTopology) throws IOException {
+    public void subscribe(BufferedConnection connection, PubSubBenchTopology benchTopology) throws IOException {
         List<String> names = benchTopology.subscriptions();
         StringBuilder commands = new StringBuilder();
         for (int i = 0; i < names.size(); i++) {
@@ -36,18 +36,18 @@ public final class NatsPubSubProtocol implements PubSubBenchProtocol {
                     .append(FIRST_SID + i)
                     .append("\r\n");
         }
-        link.send(BenchRespClient.ascii(commands.toString()));
-        awaitPong(link);
+        connection.send(BenchRespClient.ascii(commands.toString()));
+        awaitPong(connection);
     }
 
-    private static void awaitPong(BufferedConnection link) throws IOException {
-        link.send(BenchRespClient.ascii(PING));
-        for (String line = link.line(); !line.equals(PONG.strip()); line = link.line()) {
+    private static void awaitPong(BufferedConnection connection) throws IOException {
+        connection.send(BenchRespClient.ascii(PING));
+        for (String line = connection.readLine(); !line.equals(PONG.strip()); line = connection.readLine()) {
             if (line.startsWith("-ERR")) {
                 throw new MeasurementException("unexpected answer from NATS: " + line);
             }
             if (line.equals(PING.strip())) {
-                link.send(BenchRespClient.ascii(PONG));
+                connection.send(BenchRespClient.ascii(PONG));
             }
         }
     }
@@ -63,7 +63,7 @@ public final class NatsPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public byte[] batchAnswer(int requests, int receivers) {
+    public byte[] batchReply(int requests, int receivers) {
         return BenchRespClient.ascii(PONG);
     }
 
@@ -74,12 +74,12 @@ public final class NatsPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public byte[] lastRequest() {
+    public byte[] finalRequest() {
         return BenchRespClient.ascii(PING);
     }
 
     @Override
-    public byte[] lastAnswer() {
+    public byte[] finalReply() {
         return BenchRespClient.ascii(PONG);
     }
 

@@ -8,11 +8,11 @@ import java.io.IOException;
  * Thread-safe, no state.
  */
 public interface PubSubBenchProtocol {
-    /** Sends the first messages of a new connection. */
-    void open(BufferedConnection link) throws IOException;
+    /** Performs the connection handshake. */
+    void open(BufferedConnection connection) throws IOException;
 
     /** Creates all subscriptions; returns when the server has confirmed them. */
-    void subscribe(BufferedConnection link, PubSubBenchTopology benchTopology) throws IOException;
+    void subscribe(BufferedConnection connection, PubSubBenchTopology benchTopology) throws IOException;
 
     /** The request that publishes to a channel. */
     byte[] publish(String channel, String payload);
@@ -20,21 +20,21 @@ public interface PubSubBenchProtocol {
     /** The request that forces a reply after a batch; empty if each request has a reply. */
     byte[] batchEnd();
 
-    /** The answer to a batch of this many requests, each of which reaches this many subscribers. */
-    byte[] batchAnswer(int requests, int receivers);
+    /** The expected reply to a batch of this many requests, each of which reaches this many subscribers. */
+    byte[] batchReply(int requests, int receivers);
 
     /** A subscriber's push frame. */
     byte[] push(PubSubBenchTopology benchTopology, int channel, String payload);
 
-    /** The last request of a subscriber, which shows that no more messages follow. */
-    byte[] lastRequest();
+    /** A subscriber's final request, whose reply proves that no more messages follow. */
+    byte[] finalRequest();
 
-    /** The answer to it, which follows all messages. */
-    byte[] lastAnswer();
+    /** The expected reply to {@link #finalRequest}, which follows all messages. */
+    byte[] finalReply();
 
     /** A message that the server may send at any time between others; empty if it never does. */
     byte[] serverPing();
 
-    /** The required answer to it. */
+    /** The required reply to {@link #serverPing}. */
     byte[] pingReply();
 }

@@ -29,7 +29,7 @@ public record PubSubBenchTopology(List<String> channels, List<String> subscripti
         return new PubSubBenchTopology(names, names, false, 0);
     }
 
-    /** This many patterns, of which the middle one matches. */
+    /** Creates a topology with this many patterns, of which only the middle one matches the channel. */
     public static PubSubBenchTopology patterns(int count) {
         String channel = String.format(Locale.ROOT, "news.%05d.today", count / 2);
         return new PubSubBenchTopology(List.of(channel), names("news.%05d.*", count), true, count / 2);

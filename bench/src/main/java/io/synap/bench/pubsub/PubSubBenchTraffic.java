@@ -6,13 +6,13 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The encoded data between a server and the clients of one measurement: batches of requests until every channel was
- * used, and the expected answers. Immutable.
+ * The pre-encoded traffic of one measurement: request batches that cover every channel, and the expected replies and
+ * pushes. Immutable.
  */
 record PubSubBenchTraffic(PubSubBenchProtocol benchProtocol, PubSubBenchTopology benchTopology, int pipeline, int receivers) {
     private static final String PAYLOAD = new String(BenchmarkPayload.copy(), StandardCharsets.US_ASCII);
 
-    /** For batches of {@code pipeline} messages, each of which reaches this many receivers. */
+    /** Each batch has {@code pipeline} messages, and each message reaches {@code receivers} subscribers. */
     PubSubBenchTraffic {
         int channels = benchTopology.channels().size();
         if (channels > 1 && channels % pipeline != 0) {
@@ -24,47 +24,47 @@ record PubSubBenchTraffic(PubSubBenchProtocol benchProtocol, PubSubBenchTopology
         return benchProtocol.push(benchTopology, 0, PAYLOAD).length;
     }
 
-    /** The number of batches until every channel was used. */
+    /** The number of batches needed to cover every channel. */
     int batches() {
         return Math.max(1, benchTopology.channels().size() / pipeline);
     }
 
-    /** All these batches; they have the same length. */
+    /** Encodes all batches back to back. They have equal lengths. */
     byte[] requests() {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        ByteArrayOutputStream encoded = new ByteArrayOutputStream();
         for (int batch = 0; batch < batches(); batch++) {
             for (int i = 0; i < pipeline; i++) {
                 int channel = (batch * pipeline + i) % benchTopology.channels().size();
-                all.writeBytes(benchProtocol.publish(benchTopology.channels().get(channel), PAYLOAD));
+                encoded.writeBytes(benchProtocol.publish(benchTopology.channels().get(channel), PAYLOAD));
             }
-            all.writeBytes(benchProtocol.batchEnd());
+            encoded.writeBytes(benchProtocol.batchEnd());
         }
-        return all.toByteArray();
+        return encoded.toByteArray();
     }
 
-    /** The expected answers for the publisher: one item per batch. */
-    ByteStreamVerifier answers() {
-        byte[] answer = benchProtocol.batchAnswer(pipeline, receivers);
-        return new ByteStreamVerifier(answer, answer.length, benchProtocol.serverPing());
+    /** Creates the verifier of the publisher's replies: one item per batch. */
+    ByteStreamVerifier replyVerifier() {
+        byte[] reply = benchProtocol.batchReply(pipeline, receivers);
+        return new ByteStreamVerifier(reply, reply.length, benchProtocol.serverPing());
     }
 
-    /** The expected data for each subscriber: one item per message. */
-    ByteStreamVerifier pushes() {
+    /** Creates the verifier of a subscriber's pushes: one item per message. */
+    ByteStreamVerifier pushVerifier() {
         int pushBytes = pushBytes();
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        ByteArrayOutputStream encoded = new ByteArrayOutputStream();
         for (int channel = 0; channel < benchTopology.channels().size(); channel++) {
             byte[] push = benchProtocol.push(benchTopology, channel, PAYLOAD);
             if (push.length != pushBytes) {
                 throw new MeasurementException("the messages of two channels have different lengths");
             }
-            all.writeBytes(push);
+            encoded.writeBytes(push);
         }
-        return new ByteStreamVerifier(all.toByteArray(), pushBytes, benchProtocol.serverPing());
+        return new ByteStreamVerifier(encoded.toByteArray(), pushBytes, benchProtocol.serverPing());
     }
 
-    /** The last expected answer for each subscriber. */
-    ByteStreamVerifier last() {
-        byte[] answer = benchProtocol.lastAnswer();
-        return new ByteStreamVerifier(answer, answer.length, benchProtocol.serverPing());
+    /** Creates the verifier of a subscriber's final reply. */
+    ByteStreamVerifier finalReplyVerifier() {
+        byte[] reply = benchProtocol.finalReply();
+        return new ByteStreamVerifier(reply, reply.length, benchProtocol.serverPing());
     }
 }

@@ -15,12 +15,12 @@ import java.nio.channels.SocketChannel;
 final class PubSubConnection implements Closeable {
     private final SocketChannel channel;
     private final PubSubBenchProtocol benchProtocol;
-    private ByteStreamVerifier expected;
-    private long answeredInterjections;
+    private ByteStreamVerifier verifier;
+    private long pingRepliesSent;
 
     private PubSubConnection(int port, PubSubBenchTraffic benchTraffic, boolean subscribes) throws IOException {
         benchProtocol = benchTraffic.benchProtocol();
-        expected = subscribes ? benchTraffic.pushes() : benchTraffic.answers();
+        verifier = subscribes ? benchTraffic.pushVerifier() : benchTraffic.replyVerifier();
         channel = LoopbackSockets.channel(port);
         try {
             BufferedConnection setup = new BufferedConnection(channel.socket(), ByteOrder.BIG_ENDIAN);
@@ -28,17 +28,17 @@ final class PubSubConnection implements Closeable {
             if (subscribes) {
                 benchProtocol.subscribe(setup, benchTraffic.benchTopology());
             }
-            expected.receive(setup.need(0));
+            verifier.receive(setup.ensureReadable(0));
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
         }
     }
-    /** Its items are the answers to batches. */
+    /** Opens a publisher connection, which counts batch replies as items. */
     static PubSubConnection publisher(int port, PubSubBenchTraffic benchTraffic) throws IOException {
         return new PubSubConnection(port, benchTraffic, false);
     }
-    /** Its items are messages. */
+    /** Opens a subscriber connection, which counts messages as items. */
     static PubSubConnection subscriber(int port, PubSubBenchTraffic benchTraffic) throws IOException {
         return new PubSubConnection(port, benchTraffic, true);
     }
@@ -48,8 +48,8 @@ final class PubSubConnection implements Closeable {
     }
     /** Replaces the expected data, and counts its items from 0. */
     void expect(ByteStreamVerifier next) {
-        expected = next;
-        answeredInterjections = 0;
+        verifier = next;
+        pingRepliesSent = 0;
     }
 
     void send(ByteBuffer bytes) throws IOException {
@@ -62,15 +62,15 @@ final class PubSubConnection implements Closeable {
         if (channel.read(in.clear()) < 0) {
             throw new EOFException("the server closed the connection");
         }
-        expected.receive(in.flip());
-        for (; answeredInterjections < expected.pingCount(); answeredInterjections++) {
+        verifier.receive(in.flip());
+        for (; pingRepliesSent < verifier.pingCount(); pingRepliesSent++) {
             send(ByteBuffer.wrap(benchProtocol.pingReply()));
         }
-        return expected.items();
+        return verifier.items();
     }
 
     void awaitItems(long items, ByteBuffer in) throws IOException {
-        while (expected.items() < items) {
+        while (verifier.items() < items) {
             receive(in);
         }
     }

@@ -9,28 +9,28 @@ import java.util.List;
 
 /** The commands PUBLISH, SUBSCRIBE and PSUBSCRIBE of RESP2. Thread-safe, no state. */
 public final class RespPubSubProtocol implements PubSubBenchProtocol {
-    private static final int NAMES_AT_ONCE = 100;
-    /** The lines of {@code *3 $9 subscribe $7 channel :1}. */
+    private static final int SUBSCRIBE_BATCH = 100;
+    /** The number of lines in a subscribe confirmation: {@code *3 $9 subscribe $7 channel :1}. */
     private static final int CONFIRMATION_LINES = 6;
 
     @Override
-    public void open(BufferedConnection link) {
+    public void open(BufferedConnection connection) {
         // nothing to send
     }
 
     @Override
-    public void subscribe(BufferedConnection link, PubSubBenchTopology benchTopology) throws IOException {
+    public void subscribe(BufferedConnection connection, PubSubBenchTopology benchTopology) throws IOException {
         List<String> names = benchTopology.subscriptions();
-        for (int from = 0; from < names.size(); from += NAMES_AT_ONCE) {
-            List<String> some = names.subList(from, Math.min(from + NAMES_AT_ONCE, names.size()));
+        for (int from = 0; from < names.size(); from += SUBSCRIBE_BATCH) {
+            List<String> batch = names.subList(from, Math.min(from + SUBSCRIBE_BATCH, names.size()));
             BenchRespRequest command =
-                    new BenchRespRequest().begin(some.size() + 1).word(benchTopology.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
-            some.forEach(command::word);
-            link.send(command.toArray());
-            for (int line = 0; line < some.size() * CONFIRMATION_LINES; line++) {
-                String heard = link.line();
-                if (heard.startsWith("-")) {
-                    throw new MeasurementException("unexpected answer to a subscription: " + heard);
+                    new BenchRespRequest().begin(batch.size() + 1).argument(benchTopology.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
+            batch.forEach(command::argument);
+            connection.send(command.toArray());
+            for (int line = 0; line < batch.size() * CONFIRMATION_LINES; line++) {
+                String replyLine = connection.readLine();
+                if (replyLine.startsWith("-")) {
+                    throw new MeasurementException("unexpected answer to a subscription: " + replyLine);
                 }
             }
         }
@@ -47,7 +47,7 @@ public final class RespPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public byte[] batchAnswer(int requests, int receivers) {
+    public byte[] batchReply(int requests, int receivers) {
         return BenchRespClient.ascii((":" + receivers + "\r\n").repeat(requests));
     }
 
@@ -62,12 +62,12 @@ public final class RespPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public byte[] lastRequest() {
+    public byte[] finalRequest() {
         return array("PING");
     }
 
     @Override
-    public byte[] lastAnswer() {
+    public byte[] finalReply() {
         return array("pong", "");
     }
 

@@ -8,7 +8,7 @@ import java.util.Optional;
  * several, the title of each metric contains the name. Immutable.
  */
 record BenchResultColumns(Optional<String> onlyPeer) {
-    private static final int OWN_COLUMNS = 4;
+    private static final int SYNAP_ONLY_COLUMNS = 4;
     private static final int COMPARED_COLUMNS = 7;
 
     static BenchResultColumns of(BenchSuiteResults results) {
@@ -24,12 +24,12 @@ record BenchResultColumns(Optional<String> onlyPeer) {
         return List.of(
                 title(metric),
                 metric.unit(),
-                NumberFormatter.show(metric.ours()),
-                NumberFormatter.showSpread(metric.ours().spread()),
-                NumberFormatter.show(metric.theirs()),
-                NumberFormatter.showSpread(metric.theirs().spread()),
-                NumberFormatter.showRatio(metric.ratio()),
-                metric.target().show(metric.better()),
+                NumberFormatter.format(metric.ours()),
+                NumberFormatter.formatSpread(metric.ours().spread()),
+                NumberFormatter.format(metric.theirs()),
+                NumberFormatter.formatSpread(metric.theirs().spread()),
+                NumberFormatter.formatRatio(metric.ratio()),
+                metric.target().format(metric.better()),
                 metric.mark().sign());
     }
 
@@ -38,11 +38,11 @@ record BenchResultColumns(Optional<String> onlyPeer) {
                 2, header(), metrics.stream().map(this::cells).toList());
     }
 
-    /** Without the targets, and without the columns of a peer if there is none. */
+    /** Builds the table for documents, which omits the target columns, and the peer columns if no peer was measured. */
     BenchResultTable pageTable(List<BenchmarkMetric> metrics) {
         int count =
                 metrics.stream().allMatch(metric -> metric.theirs().samples().isEmpty())
-                        ? OWN_COLUMNS
+                        ? SYNAP_ONLY_COLUMNS
                         : COMPARED_COLUMNS;
         return new BenchResultTable(
                 2,
@@ -51,7 +51,7 @@ record BenchResultColumns(Optional<String> onlyPeer) {
     }
 
     String title(BenchmarkMetric metric) {
-        boolean named = onlyPeer.isEmpty() && !metric.theirs().samples().isEmpty();
-        return named ? metric.title() + " vs " + metric.peer() : metric.title();
+        boolean includesPeer = onlyPeer.isEmpty() && !metric.theirs().samples().isEmpty();
+        return includesPeer ? metric.title() + " vs " + metric.peer() : metric.title();
     }
 }

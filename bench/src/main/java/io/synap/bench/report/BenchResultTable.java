@@ -24,7 +24,7 @@ record BenchResultTable(int textColumns, List<String> header, List<List<String>>
         for (LineChartData.Line line : chartData.lines()) {
             line.points()
                     .forEach(point -> lines.add(
-                            List.of(line.server(), NumberFormatter.show(point.x()), NumberFormatter.show(point.y()))));
+                            List.of(line.server(), NumberFormatter.format(point.x()), NumberFormatter.format(point.y()))));
         }
         return new BenchResultTable(
                 1, List.of("server", chartData.x().label(), chartData.y().label()), lines);
@@ -34,10 +34,10 @@ record BenchResultTable(int textColumns, List<String> header, List<List<String>>
         ResourceFootprint.Pauses pauses = footprint.pauses();
         return List.of(
                 footprint.server(),
-                footprint.residentBytesMax() == 0 ? "–" : NumberFormatter.show(footprint.residentBytesMax() / MIB),
+                footprint.residentBytesMax() == 0 ? "–" : NumberFormatter.format(footprint.residentBytesMax() / MIB),
                 String.format(Locale.ROOT, "%,.1f", footprint.diskBytes() / MIB),
                 pauses == null ? "–" : Integer.toString(pauses.count()),
-                pauses == null ? "–" : NumberFormatter.show(pauses.totalMillis()),
-                pauses == null ? "–" : NumberFormatter.show(pauses.longestMillis()));
+                pauses == null ? "–" : NumberFormatter.format(pauses.totalMillis()),
+                pauses == null ? "–" : NumberFormatter.format(pauses.longestMillis()));
     }
 }

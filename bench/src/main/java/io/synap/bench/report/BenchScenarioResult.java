@@ -2,7 +2,7 @@ package io.synap.bench.report;
 
 import java.util.List;
 
-/** The result of a row. */
+/** The result of one benchmark scenario (row). */
 public sealed interface BenchScenarioResult {
     String row();
 
@@ -18,7 +18,7 @@ public sealed interface BenchScenarioResult {
             this(row, figures, notes, List.of());
         }
 
-        /** Rows do not measure footprints; their stage does. */
+        /** Creates a result without resource footprints, which only the benchmark environment records. */
         public Measured(String row, List<BenchmarkMetric> figures, List<String> notes, List<LineChartData> curves) {
             this(row, figures, notes, curves, List.of());
         }

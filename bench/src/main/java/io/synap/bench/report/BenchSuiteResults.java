@@ -33,7 +33,7 @@ public record BenchSuiteResults(
         return earlierRuns.getOrDefault(row.row(), new Run(machine, command));
     }
 
-    /** One row with its own machine and command. */
+    /** Returns results with only this row, and with the machine and command of the run that measured it. */
     BenchSuiteResults only(BenchScenarioResult row) {
         return new BenchSuiteResults(runOf(row).machine(), runOf(row).command(), List.of(row));
     }
@@ -53,9 +53,9 @@ public record BenchSuiteResults(
     }
 
     /**
-     * With the rows of a later run, which replace those of the same name.
+     * Merges in the rows of a later run, which replace rows of the same name.
      *
-     * @throws IOException if that run was on another kind of machine
+     * @throws IOException if that run used a different processor or core count
      */
     BenchSuiteResults updatedBy(BenchSuiteResults later) throws IOException {
         if (!machine.processor().equals(later.machine.processor()) || machine.cores() != later.machine.cores()) {

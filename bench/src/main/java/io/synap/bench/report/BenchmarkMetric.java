@@ -39,10 +39,10 @@ public record BenchmarkMetric(
 
     /** The median of Synap divided by that of the other server. */
     public OptionalDouble ratio() {
-        OptionalDouble mine = ours.median();
-        OptionalDouble other = theirs.median();
-        return mine.isPresent() && other.isPresent() && other.getAsDouble() != 0
-                ? OptionalDouble.of(mine.getAsDouble() / other.getAsDouble())
+        OptionalDouble synapMedian = ours.median();
+        OptionalDouble peerMedian = theirs.median();
+        return synapMedian.isPresent() && peerMedian.isPresent() && peerMedian.getAsDouble() != 0
+                ? OptionalDouble.of(synapMedian.getAsDouble() / peerMedian.getAsDouble())
                 : OptionalDouble.empty();
     }
 
@@ -54,12 +54,12 @@ public record BenchmarkMetric(
     public Mark mark() {
         return switch (target) {
             case PerformanceTarget.None() -> Mark.NOT_JUDGED;
-            case PerformanceTarget.Ratio(double bound) -> judge(ratio(), bound);
-            case PerformanceTarget.Own(double bound) -> judge(ours.median(), bound);
+            case PerformanceTarget.Ratio(double bound) -> checkBound(ratio(), bound);
+            case PerformanceTarget.Own(double bound) -> checkBound(ours.median(), bound);
         };
     }
 
-    private Mark judge(OptionalDouble value, double bound) {
+    private Mark checkBound(OptionalDouble value, double bound) {
         if (value.isEmpty()) {
             return Mark.NOT_JUDGED;
         }

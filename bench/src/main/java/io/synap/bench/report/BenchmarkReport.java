@@ -15,22 +15,22 @@ import java.util.stream.Stream;
 public final class BenchmarkReport {
     private final Map<BenchmarkSuite, BenchSuiteResults> suites = new EnumMap<>(BenchmarkSuite.class);
 
-    /** Rows that were added before are replaced by those of the same name. */
+    /** Adds a suite's results, replacing earlier rows of the same name. */
     public void add(BenchmarkSuite suite, BenchSuiteResults results) throws IOException {
         BenchSuiteResults earlier = suites.get(suite);
         suites.put(suite, earlier == null ? results : earlier.updatedBy(results));
     }
 
-    /** Adds a file that {@link #writeJson} has written, or the suites of a folder that {@link #writeFolder} has. */
+    /** Loads results from a file written by {@link #writeJson}, or from a folder written by {@link #writeFolder}. */
     public void read(Path path) throws IOException {
-        for (Path file : Files.isDirectory(path) ? stored(path) : List.of(path)) {
+        for (Path file : Files.isDirectory(path) ? resultFiles(path) : List.of(path)) {
             for (var suite : BenchmarkResultsFile.readSuites(file).entrySet()) {
                 add(suite.getKey(), suite.getValue());
             }
         }
     }
 
-    private static List<Path> stored(Path folder) throws IOException {
+    private static List<Path> resultFiles(Path folder) throws IOException {
         List<Path> files = Stream.of(BenchmarkSuite.values())
                 .map(suite -> folder.resolve(suite.id() + ".json"))
                 .filter(Files::exists)
@@ -73,14 +73,14 @@ public final class BenchmarkReport {
     /** Writes each suite in all formats, and {@code index.html} with them and with the other suites in the folder. */
     public void writeFolder(Path folder) throws IOException {
         for (BenchmarkSuite suite : suites.keySet()) {
-            BenchmarkReport one = only(suite);
-            one.writeJson(folder.resolve(suite.id() + ".json"));
-            one.writeMarkdown(folder.resolve(suite.id() + ".md"));
-            one.writeHtml(folder.resolve(suite.id() + ".html"));
+            BenchmarkReport suiteReport = only(suite);
+            suiteReport.writeJson(folder.resolve(suite.id() + ".json"));
+            suiteReport.writeMarkdown(folder.resolve(suite.id() + ".md"));
+            suiteReport.writeHtml(folder.resolve(suite.id() + ".html"));
         }
-        BenchmarkReport all = new BenchmarkReport();
-        all.read(folder);
-        all.writeHtml(folder.resolve("index.html"));
+        BenchmarkReport combined = new BenchmarkReport();
+        combined.read(folder);
+        combined.writeHtml(folder.resolve("index.html"));
     }
 
     /** Updates the page of each suite in the manual. Rows that were not measured stay. */
@@ -104,9 +104,9 @@ public final class BenchmarkReport {
     }
 
     private BenchmarkReport only(BenchmarkSuite suite) {
-        BenchmarkReport one = new BenchmarkReport();
-        one.suites.putAll(suites);
-        one.suites.keySet().retainAll(Set.of(suite));
-        return one;
+        BenchmarkReport suiteReport = new BenchmarkReport();
+        suiteReport.suites.putAll(suites);
+        suiteReport.suites.keySet().retainAll(Set.of(suite));
+        return suiteReport;
     }
 }

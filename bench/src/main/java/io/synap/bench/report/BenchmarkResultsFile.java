@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 /** Reads and writes results with all samples as a JSON file, which the guard compares. Thread-safe, no state. */
 public final class BenchmarkResultsFile {
     private static final int FORMAT = 1;
-    /** The other server in older results, which do not contain its name. */
-    private static final String ONLY_PEER_BEFORE = "Redis";
+    /** The peer assumed for files that do not record a peer name. */
+    private static final String DEFAULT_PEER = "Redis";
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -31,7 +31,7 @@ public final class BenchmarkResultsFile {
         write(tree(results), file);
     }
 
-    /** The file has the rows of all suites, each with the name of its suite. */
+    /** Writes the rows of all suites to one file, each tagged with its suite. */
     static void write(Map<BenchmarkSuite, BenchSuiteResults> suites, Path file) throws IOException {
         BenchSuiteResults first = suites.values().iterator().next();
         ObjectNode root = tree(new BenchSuiteResults(first.machine(), first.command(), List.of()));
@@ -66,7 +66,10 @@ public final class BenchmarkResultsFile {
         return results(root, root.path("rows"), _ -> true);
     }
 
-    /** Older files have one suite, which only their command names. */
+    /**
+     * Reads the results by suite. A file without a {@code suites} object holds one suite, which is inferred from its
+     * command line.
+     */
     static Map<BenchmarkSuite, BenchSuiteResults> readSuites(Path file) throws IOException {
         JsonNode root = open(file);
         Map<BenchmarkSuite, BenchSuiteResults> suites = new LinkedHashMap<>();
@@ -102,11 +105,11 @@ public final class BenchmarkResultsFile {
         return root;
     }
 
-    private static BenchSuiteResults results(JsonNode run, JsonNode all, Predicate<JsonNode> wanted)
+    private static BenchSuiteResults results(JsonNode run, JsonNode rowNodes, Predicate<JsonNode> filter)
             throws IOException {
         List<BenchScenarioResult> rows = new ArrayList<>();
-        for (JsonNode row : all) {
-            if (wanted.test(row)) {
+        for (JsonNode row : rowNodes) {
+            if (filter.test(row)) {
                 rows.add(row(row));
             }
         }
@@ -209,7 +212,7 @@ public final class BenchmarkResultsFile {
                 target,
                 node.path("guarded").asBoolean(),
                 samples(node.path("ours_samples")),
-                node.path("peer").asText(ONLY_PEER_BEFORE),
+                node.path("peer").asText(DEFAULT_PEER),
                 samples(node.path("theirs_samples")));
     }
 

@@ -2,7 +2,7 @@ package io.synap.bench.report;
 
 import java.util.Locale;
 
-/** The groups of rows, with the descriptions of their methods. */
+/** The benchmark suites, each with a heading and a Markdown description of its methodology. */
 public enum BenchmarkSuite {
     KV("Benchmarks: key-value store", """
         - **Throughput** is driven by redis-benchmark: 50 clients, 1,000,000 random keys that all exist, values of 64
@@ -296,14 +296,14 @@ public enum BenchmarkSuite {
         """);
 
     private final String heading;
-    private final String method;
+    private final String methodology;
 
-    BenchmarkSuite(String heading, String method) {
+    BenchmarkSuite(String heading, String methodology) {
         this.heading = heading;
-        this.method = method;
+        this.methodology = methodology;
     }
 
-    /** Its name on the command line and in the names of files. */
+    /** The suite's name on the command line and in file names. */
     public String id() {
         return this == WEBSOCKET ? "ws" : name().toLowerCase(Locale.ROOT);
     }
@@ -312,7 +312,7 @@ public enum BenchmarkSuite {
         return heading;
     }
 
-    String method() {
-        return method;
+    String methodology() {
+        return methodology;
     }
 }

@@ -5,26 +5,26 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * An axis of a chart: it reaches from its first mark to its last one, which are round numbers. Immutable.
+ * A chart axis that spans from its first tick mark to its last. Ticks are round numbers. Immutable.
  *
- * @param marks at least two, ascending
+ * @param marks the tick values; at least two, ascending
  */
 record ChartAxisScale(List<Double> marks, boolean logarithmic) {
     private static final int STEPS_MAX = 6;
     private static final int SHORT_RANGE = 500;
-    private static final List<Integer> ROUND = List.of(1, 2, 5);
+    private static final List<Integer> TICK_FACTORS = List.of(1, 2, 5);
 
     /** A linear scale includes zero. The values of a logarithmic one must be positive. */
     static ChartAxisScale of(DoubleSummaryStatistics values, boolean logarithmic) {
         double min = values.getCount() == 0 ? 1 : values.getMin();
         double max = values.getCount() == 0 ? 1 : values.getMax();
         return new ChartAxisScale(
-                logarithmic ? powers(min, max) : steps(Math.min(0, min), Math.max(0, max)), logarithmic);
+                logarithmic ? logarithmicTicks(min, max) : linearTicks(Math.min(0, min), Math.max(0, max)), logarithmic);
     }
 
-    /** Powers of ten; for a short range also their doubles and halves. */
-    private static List<Double> powers(double min, double max) {
-        List<Integer> factors = max / min < SHORT_RANGE ? ROUND : List.of(1);
+    /** Returns ticks at powers of ten, and for a short range also at 2 and 5 times each power. */
+    private static List<Double> logarithmicTicks(double min, double max) {
+        List<Integer> factors = max / min < SHORT_RANGE ? TICK_FACTORS : List.of(1);
         List<Double> all = IntStream.rangeClosed(
                         (int) Math.floor(Math.log10(min)) - 1, (int) Math.ceil(Math.log10(max)) + 1)
                 .boxed()
@@ -35,12 +35,12 @@ record ChartAxisScale(List<Double> marks, boolean logarithmic) {
         return all.subList(first, Math.max(first + 1, last) + 1);
     }
 
-    private static List<Double> steps(double min, double max) {
-        double least = (max > min ? max - min : 1) / STEPS_MAX;
-        double power = Math.pow(10, Math.floor(Math.log10(least)));
+    private static List<Double> linearTicks(double min, double max) {
+        double stepMin = (max > min ? max - min : 1) / STEPS_MAX;
+        double power = Math.pow(10, Math.floor(Math.log10(stepMin)));
         double step = power
-                * ROUND.stream()
-                        .filter(factor -> factor * power >= least)
+                * TICK_FACTORS.stream()
+                        .filter(factor -> factor * power >= stepMin)
                         .findFirst()
                         .orElse(10);
         int first = (int) Math.floor(min / step);
@@ -49,7 +49,7 @@ record ChartAxisScale(List<Double> marks, boolean logarithmic) {
                 .toList();
     }
 
-    /** 0 at the first mark and 1 at the last. */
+    /** Maps a value to its relative position: 0 at the first tick and 1 at the last. */
     double position(double value) {
         return (linear(value) - linear(marks.getFirst())) / (linear(marks.getLast()) - linear(marks.getFirst()));
     }

@@ -41,7 +41,7 @@ final class HtmlResultsWriter {
         suites.forEach((suite, results) ->
                 html.append("<li><a href=\"#%s\">%s</a>: %s\n".formatted(suite.id(), suite.id(), summary(results))));
         html.append("</ul></nav>\n");
-        suites.forEach((suite, results) -> suite(html, suite, results));
+        suites.forEach((suite, results) -> appendSuite(html, suite, results));
         return html.append("</html>\n").toString();
     }
 
@@ -50,7 +50,7 @@ final class HtmlResultsWriter {
                 + (results.failed() ? ", <span class=\"failed\">with failed rows</span>" : "");
     }
 
-    private static void suite(StringBuilder html, BenchmarkSuite suite, BenchSuiteResults results) {
+    private static void appendSuite(StringBuilder html, BenchmarkSuite suite, BenchSuiteResults results) {
         html.append("<h2 id=\"%s\">%s</h2>\n".formatted(suite.id(), escape(suite.heading())));
         if (SvgBarChart.hasBars(results)) {
             html.append(SvgBarChart.render(results));
@@ -61,7 +61,7 @@ final class HtmlResultsWriter {
             html.append("<p class=\"note\"><code>%s</code> on %s.</p>\n"
                     .formatted(escape(run.command()), escape(run.machine().line())));
             switch (row) {
-                case BenchScenarioResult.Measured measured -> measured(html, BenchResultColumns.of(results), measured);
+                case BenchScenarioResult.Measured measured -> appendMeasured(html, BenchResultColumns.of(results), measured);
                 case BenchScenarioResult.Skipped skipped ->
                     html.append("<p class=\"note\">Skipped: ")
                             .append(escape(skipped.reason()))
@@ -73,33 +73,33 @@ final class HtmlResultsWriter {
             }
         }
         html.append("<details><summary>Method</summary><ul>")
-                .append(items(suite.method() + MarkdownResultsWriter.COMMON_METHOD))
+                .append(markdownToListItems(suite.methodology() + MarkdownResultsWriter.COMMON_METHODOLOGY))
                 .append("</ul></details>\n");
     }
 
-    private static void measured(StringBuilder html, BenchResultColumns columns, BenchScenarioResult.Measured row) {
-        table(html, columns.pageTable(row.figures()));
+    private static void appendMeasured(StringBuilder html, BenchResultColumns columns, BenchScenarioResult.Measured row) {
+        appendTable(html, columns.pageTable(row.figures()));
         row.notes()
                 .forEach(note ->
                         html.append("<p class=\"note\">").append(escape(note)).append("</p>\n"));
         for (LineChartData chartData : row.curves()) {
-            table(
+            appendTable(
                     html.append(SvgLineChart.render(chartData)).append("<details><summary>Points</summary>"),
                     BenchResultTable.of(chartData));
             html.append("</details>\n");
         }
-        table(html, BenchResultTable.of(row.footprints()));
+        appendTable(html, BenchResultTable.of(row.footprints()));
     }
 
-    private static void table(StringBuilder html, BenchResultTable table) {
+    private static void appendTable(StringBuilder html, BenchResultTable table) {
         if (!table.lines().isEmpty()) {
-            line(html.append("<div class=\"table\"><table>\n"), "th", table, table.header());
-            table.lines().forEach(cells -> line(html, "td", table, cells));
+            appendRow(html.append("<div class=\"table\"><table>\n"), "th", table, table.header());
+            table.lines().forEach(cells -> appendRow(html, "td", table, cells));
             html.append("</table></div>\n");
         }
     }
 
-    private static void line(StringBuilder html, String tag, BenchResultTable table, List<String> cells) {
+    private static void appendRow(StringBuilder html, String tag, BenchResultTable table, List<String> cells) {
         html.append("<tr>");
         for (int i = 0; i < cells.size(); i++) {
             html.append('<')
@@ -110,8 +110,8 @@ final class HtmlResultsWriter {
         html.append('\n');
     }
 
-    /** A method is a list in Markdown, with code, emphasis and links to the manual. */
-    private static String items(String markdown) {
+    /** Converts a Markdown list to HTML list items. Code and emphasis are preserved, and links become plain text. */
+    private static String markdownToListItems(String markdown) {
         return escape(markdown)
                 .replaceAll("(?m)^ *- ", "<li>")
                 .replaceAll("`([^`]+)`", "<code>$1</code>")

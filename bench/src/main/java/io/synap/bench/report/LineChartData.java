@@ -8,17 +8,20 @@ import java.util.List;
  * @param id stays the same across versions
  */
 public record LineChartData(String id, String title, Axis x, Axis y, List<Line> lines) {
-    /** The axis of a run's samples. The console leaves such curves out, because it has shown the samples already. */
+    /**
+     * The x axis of time series. Console output omits these charts, because their samples were already printed as
+     * progress.
+     */
     public static final Axis TIME = new Axis("time", "min", false);
 
-    /** @param logarithmic such an axis does not show points at zero or below */
+    /** A chart axis. @param logarithmic whether the scale is logarithmic, which hides points at or below zero */
     public record Axis(String title, String unit, boolean logarithmic) {
         String label() {
             return unit.isEmpty() ? title : title + ", " + unit;
         }
     }
 
-    /** The points are joined in their order. */
+    /** One server's data series. Its points are connected in list order. */
     public record Line(String server, List<Point> points) {
         public Line {
             points = List.copyOf(points);

@@ -5,28 +5,31 @@ import java.math.MathContext;
 import java.util.Locale;
 import java.util.OptionalDouble;
 
-/** Formats numbers with the digits that their spread supports, and with thousands separators. Thread-safe, no state. */
+/**
+ * Formats numbers with thousands separators, and with only as many significant digits as their spread justifies.
+ * Thread-safe, no state.
+ */
 final class NumberFormatter {
     private NumberFormatter() {}
 
-    /** A whole number is a count, and stays exact. Any other has three significant digits. */
-    static String show(double value) {
+    /** Formats whole numbers exactly, and other values with three significant digits. */
+    static String format(double value) {
         return value == Math.rint(value) ? String.format(Locale.ROOT, "%,.0f", value) : rounded(value, 3);
     }
 
-    static String show(BenchSamples samples) {
+    static String format(BenchSamples samples) {
         if (samples.median().isEmpty()) {
             return "–";
         }
         double median = samples.median().getAsDouble();
         double spread = samples.spread().orElse(0);
-        return spread == 0 ? show(median) : rounded(median, digits(median, spread));
+        return spread == 0 ? format(median) : rounded(median, digits(median, spread));
     }
 
-    /** Three significant digits if the spread is less than one unit of the second, and otherwise two. */
+    /** Returns 3 if the spread is less than one unit of the second significant digit, and 2 otherwise. */
     private static int digits(double value, double spread) {
-        double size = Math.abs(value);
-        return spread * size < Math.pow(10, Math.floor(Math.log10(size)) - 1) ? 3 : 2;
+        double magnitude = Math.abs(value);
+        return spread * magnitude < Math.pow(10, Math.floor(Math.log10(magnitude)) - 1) ? 3 : 2;
     }
 
     private static String rounded(double value, int digits) {
@@ -42,16 +45,16 @@ final class NumberFormatter {
         return String.format(Locale.ROOT, "%,." + decimals + "f", rounded);
     }
 
-    static String showSpread(OptionalDouble spread) {
+    static String formatSpread(OptionalDouble spread) {
         return spread.isPresent() ? String.format(Locale.ROOT, "±%.0f %%", 100 * spread.getAsDouble()) : "";
     }
 
-    /** A short form for the mark of an axis, such as {@code 2.5 M} or {@code 0.01}. */
-    static String showShort(double value) {
-        double size = Math.abs(value);
-        return size >= 1e9
+    /** Formats an axis tick label, such as {@code 2.5 M} or {@code 0.01}. */
+    static String formatCompact(double value) {
+        double magnitude = Math.abs(value);
+        return magnitude >= 1e9
                 ? plain(value / 1e9) + " G"
-                : size >= 1e6 ? plain(value / 1e6) + " M" : size >= 1e3 ? plain(value / 1e3) + " k" : plain(value);
+                : magnitude >= 1e6 ? plain(value / 1e6) + " M" : magnitude >= 1e3 ? plain(value / 1e3) + " k" : plain(value);
     }
 
     private static String plain(double value) {
@@ -61,7 +64,7 @@ final class NumberFormatter {
                 .toPlainString();
     }
 
-    static String showRatio(OptionalDouble ratio) {
+    static String formatRatio(OptionalDouble ratio) {
         return ratio.isPresent() ? rounded(ratio.getAsDouble(), 2) + " ×" : "–";
     }
 }

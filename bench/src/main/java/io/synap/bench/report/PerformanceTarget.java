@@ -17,12 +17,12 @@ public sealed interface PerformanceTarget {
         return new None();
     }
 
-    default String show(MetricDirection metricDirection) {
+    default String format(MetricDirection metricDirection) {
         String sign = metricDirection == MetricDirection.HIGHER ? "≥" : "≤";
         return switch (this) {
             case None() -> "";
             case Ratio(double bound) -> String.format(Locale.ROOT, "%s %.2f ×", sign, bound);
-            case Own(double bound) -> sign + " " + NumberFormatter.show(bound);
+            case Own(double bound) -> sign + " " + NumberFormatter.format(bound);
         };
     }
 }

@@ -17,15 +17,15 @@ public record ResourceFootprint(
     /** The pauses of a garbage collector. */
     public record Pauses(int count, double totalMillis, double longestMillis) {}
 
-    /** Together with another start of the same server. */
-    public ResourceFootprint and(ResourceFootprint other) {
-        Pauses both = pauses == null || other.pauses == null
+    /** Merges the footprint of another start of the same server. */
+    public ResourceFootprint merge(ResourceFootprint other) {
+        Pauses mergedPauses = pauses == null || other.pauses == null
                 ? pauses
                 : new Pauses(
                         pauses.count + other.pauses.count,
                         pauses.totalMillis + other.pauses.totalMillis,
                         Math.max(pauses.longestMillis, other.pauses.longestMillis));
         return new ResourceFootprint(
-                server, Math.max(residentBytesMax, other.residentBytesMax), Math.max(diskBytes, other.diskBytes), both);
+                server, Math.max(residentBytesMax, other.residentBytesMax), Math.max(diskBytes, other.diskBytes), mergedPauses);
     }
 }

@@ -76,9 +76,9 @@ public final class SvgBarChart {
         return svg.append("</svg>\n").toString();
     }
 
-    private static List<BenchmarkMetric> withRatio(BenchSuiteResults results, String ending) {
+    private static List<BenchmarkMetric> withRatio(BenchSuiteResults results, String idSuffix) {
         return results.metrics()
-                .filter(metric -> metric.id().endsWith(ending))
+                .filter(metric -> metric.id().endsWith(idSuffix))
                 .filter(metric -> metric.ratio().isPresent())
                 .toList();
     }
@@ -100,7 +100,7 @@ public final class SvgBarChart {
         }
         double largest = Math.max(
                 1,
-                metrics.stream().mapToDouble(metric -> ratio(metric, 1)).max().orElse(1));
+                metrics.stream().mapToDouble(metric -> errorBarEnd(metric, 1)).max().orElse(1));
         double scale = BAR_WIDTH_MAX / largest;
         append(svg, "  <text class=\"title\" x=\"%d\" y=\"%d\">%s</text>\n", MARGIN, top + 28, escape(title));
         int y = top + PANEL_HEAD;
@@ -134,19 +134,19 @@ public final class SvgBarChart {
         append(
                 svg,
                 "  <text x=\"%.1f\" y=\"%d\">%s</text>\n",
-                left + ratio(metric, 1) * scale + 8,
+                left + errorBarEnd(metric, 1) * scale + 8,
                 baseline,
-                NumberFormatter.showRatio(metric.ratio()));
+                NumberFormatter.formatRatio(metric.ratio()));
         append(
                 svg,
                 "  <path class=\"spread\" d=\"M%.1f %dH%.1f\"/>\n",
-                left + ratio(metric, -1) * scale,
+                left + errorBarEnd(metric, -1) * scale,
                 y + BAR_HEIGHT / 2,
-                left + ratio(metric, 1) * scale);
+                left + errorBarEnd(metric, 1) * scale);
     }
 
-    /** The lower end of the ratio's spread for the side -1, and the upper end for 1. */
-    private static double ratio(BenchmarkMetric metric, int side) {
+    /** Returns the lower ({@code side} -1) or upper ({@code side} 1) end of the ratio's error bar. */
+    private static double errorBarEnd(BenchmarkMetric metric, int side) {
         return metric.ratio().orElse(0) * Math.pow(1 + metric.ratioSpread(), side);
     }
 
@@ -155,7 +155,7 @@ public final class SvgBarChart {
         svg.append(String.format(Locale.ROOT, format, values));
     }
 
-    /** For the content of an element, in SVG and HTML. */
+    /** Escapes text for SVG and HTML element content. */
     static String escape(String text) {
         return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
     }

@@ -45,53 +45,53 @@ final class SvgLineChart {
         """;
 
     private final LineChartData chartData;
-    private final ChartAxisScale across;
-    private final ChartAxisScale up;
+    private final ChartAxisScale xScale;
+    private final ChartAxisScale yScale;
     private final StringBuilder svg = new StringBuilder(HEAD);
 
     private SvgLineChart(LineChartData chartData) {
         this.chartData = chartData;
         List<LineChartData.Point> points =
-                chartData.lines().stream().flatMap(line -> shown(line).stream()).toList();
-        across = ChartAxisScale.of(
+                chartData.lines().stream().flatMap(line -> visiblePoints(line).stream()).toList();
+        xScale = ChartAxisScale.of(
                 points.stream().mapToDouble(LineChartData.Point::x).summaryStatistics(),
                 chartData.x().logarithmic());
-        up = ChartAxisScale.of(
+        yScale = ChartAxisScale.of(
                 points.stream().mapToDouble(LineChartData.Point::y).summaryStatistics(),
                 chartData.y().logarithmic());
     }
 
     static String render(LineChartData chartData) {
         SvgLineChart chart = new SvgLineChart(chartData);
-        chart.frame();
+        chart.drawAxes();
         for (int i = 0; i < chartData.lines().size(); i++) {
-            chart.line(i, chartData.lines().get(i));
+            chart.drawLine(i, chartData.lines().get(i));
         }
         return chart.svg.append("</svg>\n").toString();
     }
 
-    private List<LineChartData.Point> shown(LineChartData.Line line) {
+    private List<LineChartData.Point> visiblePoints(LineChartData.Line line) {
         return line.points().stream()
-                .filter(point -> fits(point.x(), chartData.x()) && fits(point.y(), chartData.y()))
+                .filter(point -> isPlottable(point.x(), chartData.x()) && isPlottable(point.y(), chartData.y()))
                 .toList();
     }
 
-    private static boolean fits(double value, LineChartData.Axis axis) {
+    private static boolean isPlottable(double value, LineChartData.Axis axis) {
         return Double.isFinite(value) && (value > 0 || !axis.logarithmic());
     }
 
-    private void frame() {
+    private void drawAxes() {
         append(svg, "  <title>%s</title>\n", escape(chartData.title()));
         append(svg, "  <text class='title' x='16' y='28'>%s</text>\n", escape(chartData.title()));
-        for (double mark : across.marks()) {
+        for (double mark : xScale.marks()) {
             append(svg, "  <path class='grid' d='M%.1f %dV%d'/>\n", x(mark), TOP, BOTTOM);
-            text(x(mark), BOTTOM + 18, "middle", NumberFormatter.showShort(mark));
+            drawText(x(mark), BOTTOM + 18, "middle", NumberFormatter.formatCompact(mark));
         }
-        for (double mark : up.marks()) {
+        for (double mark : yScale.marks()) {
             append(svg, "  <path class='grid' d='M%d %.1fh%d'/>\n", LEFT, y(mark), PLOT_WIDTH);
-            text(LEFT - 8, y(mark) + 4, "end", NumberFormatter.showShort(mark));
+            drawText(LEFT - 8, y(mark) + 4, "end", NumberFormatter.formatCompact(mark));
         }
-        text(LEFT + PLOT_WIDTH / 2.0, BOTTOM + 42, "middle", label(chartData.x()));
+        drawText(LEFT + PLOT_WIDTH / 2.0, BOTTOM + 42, "middle", label(chartData.x()));
         append(
                 svg,
                 "  <text transform='translate(18 %d) rotate(-90)' text-anchor='middle'>%s</text>\n",
@@ -103,17 +103,17 @@ final class SvgLineChart {
         return axis.label() + (axis.logarithmic() ? " (logarithmic)" : "");
     }
 
-    private void line(int index, LineChartData.Line line) {
+    private void drawLine(int index, LineChartData.Line line) {
         append(svg, "  <g class='s%d'>\n  <polyline class='line' points='", index % COLOURS);
-        shown(line).forEach(point -> append(svg, "%.1f,%.1f ", x(point.x()), y(point.y())));
+        visiblePoints(line).forEach(point -> append(svg, "%.1f,%.1f ", x(point.x()), y(point.y())));
         svg.append("'/>\n");
-        for (LineChartData.Point point : shown(line)) {
+        for (LineChartData.Point point : visiblePoints(line)) {
             String tip = "%s: %s %s at %s %s"
                     .formatted(
                             line.server(),
-                            NumberFormatter.show(point.y()),
+                            NumberFormatter.format(point.y()),
                             chartData.y().unit(),
-                            NumberFormatter.show(point.x()),
+                            NumberFormatter.format(point.x()),
                             chartData.x().unit());
             append(
                     svg,
@@ -124,18 +124,18 @@ final class SvgLineChart {
         }
         int top = TOP + 8 + index * LEGEND_STEP;
         append(svg, "  <path class='line' d='M%d %dh28'/>\n  </g>\n", LEGEND, top);
-        text(LEGEND + 36, top + 4, "start", line.server());
+        drawText(LEGEND + 36, top + 4, "start", line.server());
     }
 
-    private void text(double x, double y, String anchor, String text) {
+    private void drawText(double x, double y, String anchor, String text) {
         append(svg, "  <text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>\n", x, y, anchor, escape(text));
     }
 
     private double x(double value) {
-        return LEFT + PLOT_WIDTH * across.position(value);
+        return LEFT + PLOT_WIDTH * xScale.position(value);
     }
 
     private double y(double value) {
-        return BOTTOM - PLOT_HEIGHT * up.position(value);
+        return BOTTOM - PLOT_HEIGHT * yScale.position(value);
     }
 }

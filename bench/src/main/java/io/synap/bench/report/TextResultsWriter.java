@@ -11,16 +11,16 @@ public final class TextResultsWriter {
 
     public static String render(BenchSuiteResults results) {
         BenchResultColumns columns = BenchResultColumns.of(results);
-        BenchResultTable all = columns.table(results.metrics().toList());
-        int[] widths = widths(all);
+        BenchResultTable metricsTable = columns.table(results.metrics().toList());
+        int[] widths = widths(metricsTable);
         StringBuilder text = new StringBuilder();
-        line(text, GAP, all, all.header(), widths);
+        line(text, GAP, metricsTable, metricsTable.header(), widths);
         for (BenchScenarioResult row : results.rows()) {
             text.append(row.row());
             switch (row) {
                 case BenchScenarioResult.Measured measured -> {
                     text.append('\n');
-                    measured.figures().forEach(metric -> line(text, GAP, all, columns.cells(metric), widths));
+                    measured.figures().forEach(metric -> line(text, GAP, metricsTable, columns.cells(metric), widths));
                     measured.notes()
                             .forEach(note -> text.append(GAP + GAP).append(note).append('\n'));
                     for (LineChartData chartData : measured.curves()) {

@@ -8,11 +8,14 @@ import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.time.Duration;
 
-/** The first five seconds of load after a start, beside the same process when it is warm. Confined to the measuring thread. */
+/**
+ * Compares the first five seconds of load after startup with the same process after JIT warm-up. Confined to the
+ * measuring thread.
+ */
 public record FirstSecondsBenchmark(KeyRequest request) implements BenchmarkScenario {
-    private static final Duration FIRST = Duration.ofSeconds(5);
+    private static final Duration COLD_WINDOW = Duration.ofSeconds(5);
     private static final Duration WARM_UP = Duration.ofSeconds(6);
-    private static final Duration WARM = Duration.ofSeconds(3);
+    private static final Duration WARM_WINDOW = Duration.ofSeconds(3);
     private static final Duration QUICK = Duration.ofSeconds(1);
 
     @Override
@@ -21,15 +24,15 @@ public record FirstSecondsBenchmark(KeyRequest request) implements BenchmarkScen
         request.assumeRunnable(env);
         boolean quick = env.settings().quick();
         for (int round = 0; round < env.rounds(); round++) {
-            BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC);
+            BenchServer server = env.startSynap(BenchPersistenceMode.EVERYSEC);
             KeyRequest.storeKey(server);
-            OperationCost first = request.run(env, server, quick ? QUICK : FIRST);
+            OperationCost first = request.run(env, server, quick ? QUICK : COLD_WINDOW);
             var _ = request.run(env, server, quick ? QUICK : WARM_UP);
-            OperationCost warm = request.run(env, server, quick ? QUICK : WARM);
+            OperationCost warm = request.run(env, server, quick ? QUICK : WARM_WINDOW);
             env.stopAll();
             add(env, "first", "first 5 s", first);
             add(env, "warm", "after 11 s", warm);
-            env.own(request.id + ".first.share", request.title + ", first 5 s", "% of warm")
+            env.synapMetric(request.id + ".first.share", request.title + ", first 5 s", "% of warm")
                     .higherIsBetter()
                     .unguarded()
                     .add(100 * first.perSecond() / warm.perSecond());
@@ -37,10 +40,10 @@ public record FirstSecondsBenchmark(KeyRequest request) implements BenchmarkScen
         env.note("a start for each round, fsync each second; the CPU time includes the JIT compilers");
     }
 
-    private void add(BenchmarkEnvironment env, String phase, String when, OperationCost cost) {
+    private void add(BenchmarkEnvironment env, String phase, String phaseLabel, OperationCost cost) {
         String id = request.id + '.' + phase;
-        String title = request.title + ", " + when;
-        env.own(id + ".requests", title, "req/s").unguarded().add(cost.perSecond());
-        env.own(id + ".cpu", title, "µs CPU/req").unguarded().add(cost.serverMicros());
+        String title = request.title + ", " + phaseLabel;
+        env.synapMetric(id + ".requests", title, "req/s").unguarded().add(cost.perSecond());
+        env.synapMetric(id + ".cpu", title, "µs CPU/req").unguarded().add(cost.serverMicros());
     }
 }

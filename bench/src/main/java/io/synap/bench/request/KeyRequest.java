@@ -22,7 +22,7 @@ public enum KeyRequest {
 
     private static final String PATH = "/api/v1/kv/" + KEY;
 
-    /** The beginning of its metrics' ids. */
+    /** The prefix of this request's metric ids. */
     public final String id;
 
     public final String title;
@@ -53,8 +53,8 @@ public enum KeyRequest {
         WrkRunner wrk = new WrkRunner(env.children(), connections);
         String url = "http://127.0.0.1:" + server.httpPort() + PATH;
         CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
-        WrkRunner.Run done = this == HTTP_GET ? wrk.run(url, duration) : wrk.put(url, VALUE, duration);
-        OperationCost cost = watch.per(done.requests());
-        return new OperationCost(done.requestsPerSecond(), cost.serverMicros(), cost.generatorMicros());
+        WrkRunner.Run result = this == HTTP_GET ? wrk.run(url, duration) : wrk.put(url, VALUE, duration);
+        OperationCost cost = watch.costPerOperation(result.requests());
+        return new OperationCost(result.requestsPerSecond(), cost.serverMicros(), cost.generatorMicros());
     }
 }

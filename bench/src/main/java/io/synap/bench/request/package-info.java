@@ -1,4 +1,6 @@
-/** The rows that measure single requests over HTTP and WebSocket: beside a bare Vert.x handler, and just after a start. */
+/**
+ * Benchmarks of unpipelined HTTP and WebSocket requests: compared with a bare Vert.x handler, and right after startup.
+ */
 @NullMarked
 package io.synap.bench.request;
 

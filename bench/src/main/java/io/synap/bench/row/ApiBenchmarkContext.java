@@ -21,7 +21,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
-/** A Synap server, and ways to measure it over its public API. Confined to the measuring thread. */
+/**
+ * A running Synap server, with helpers that time calls to its HTTP API and record the results. Confined to the
+ * measuring thread.
+ */
 public final class ApiBenchmarkContext {
     static final int SENDERS = 4;
 
@@ -29,17 +32,17 @@ public final class ApiBenchmarkContext {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration STALL_MAX = Duration.ofSeconds(60);
 
-    /** Something to time. */
+    /** An operation whose latency is measured. */
     interface Call {
         void run() throws IOException, InterruptedException;
     }
 
-    /** One of several requests; threads call it at the same time. */
+    /** Sends the request with a given index. Called concurrently. */
     interface Numbered {
         void run(int number) throws IOException;
     }
 
-    /** A number that the server reports. */
+    /** Reads a counter from the server. */
     interface Count {
         long read() throws IOException;
     }
@@ -64,13 +67,17 @@ public final class ApiBenchmarkContext {
         return row(_ -> new String[0], script);
     }
 
-    /** @param settings as {@code path=value}, depending on whether the run is quick */
+    /**
+     * Creates a row that runs the script with extra server settings.
+     *
+     * @param settings maps the quick flag to settings of the form {@code path=value}
+     */
     public static BenchmarkScenario row(Function<Boolean, String[]> settings, Script script) {
         return env -> {
             env.assumeStartable();
             script.run(new ApiBenchmarkContext(
                     env,
-                    env.startOurs(
+                    env.startSynap(
                             BenchPersistenceMode.EVERYSEC,
                             settings.apply(env.settings().quick()))));
         };
@@ -92,29 +99,31 @@ public final class ApiBenchmarkContext {
         return env.rounds();
     }
 
-    /** This much work, or less in a quick run. */
+    /** Returns the full work count, or a reduced one in a quick run. */
     int count(int full) {
         return (int) env.settings().count(full);
     }
 
     /** Creates a project, and returns its path. */
-    String project(String id) throws IOException {
+    String createProject(String id) throws IOException {
         api.post("/api/v1/projects", "{\"id\":\"" + id + "\"}");
         return "/api/v1/projects/" + id;
     }
 
-    /** Adds a sample. The guard leaves out times, which vary much. */
+    /** Records a sample. Latencies in ms are too noisy for the regression guard, so they are marked unguarded. */
     void add(String id, String title, String unit, double value) {
-        BenchSampleCollector metric = env.own(id, title, unit);
+        BenchSampleCollector metric = env.synapMetric(id, title, unit);
         (unit.equals("ms") ? metric.unguarded() : metric).add(value);
-        env.say("%s: %,.2f %s", title, value, unit);
+        env.printProgress("%s: %,.2f %s", title, value, unit);
     }
 
     CpuStopwatch stopwatch() throws IOException {
         return new CpuStopwatch(server::cpuMicros);
     }
 
-    /** Repeats a call for a moment in each round, and takes its median time. A first round is not counted. */
+    /**
+     * Repeats a call for one {@link #SLICE} per round, and records its median latency. A warm-up round is discarded.
+     */
     void time(String id, String title, Call call) throws IOException, InterruptedException {
         for (int round = -1; round < rounds(); round++) {
             List<Double> millis = new ArrayList<>();
@@ -130,13 +139,13 @@ public final class ApiBenchmarkContext {
         }
     }
 
-    /** Times a GET whose answer must be whole, and must have something at this JSON pointer. */
+    /** Times a GET. The response must be neither partial nor timed out, and must have a value at the JSON pointer. */
     void timeGet(String id, String title, String path, String pointer) throws IOException, InterruptedException {
         time(id, title, () -> {
-            JsonNode answer = api.get(path);
-            JsonNode metadata = answer.path("metadata");
+            JsonNode response = api.get(path);
+            JsonNode metadata = response.path("metadata");
             require(
-                    !answer.at(pointer).isMissingNode()
+                    !response.at(pointer).isMissingNode()
                             && !metadata.path("partial").asBoolean()
                             && !metadata.path("timed_out").asBoolean(),
                     path + " has no whole answer with " + pointer + ": " + metadata);
@@ -155,23 +164,23 @@ public final class ApiBenchmarkContext {
         var _ = LoadThreads.runAll(Collections.nCopies(SENDERS, sender));
     }
 
-    /** Waits until a count is exactly this. It fails if the count goes beyond that, or stands still for a minute. */
-    void await(String what, long wanted, Count count) throws IOException {
-        long changed = System.nanoTime();
-        for (long before = -1, now = count.read(); now != wanted; before = now, now = count.read()) {
+    /** Waits until a counter equals the expected value. Fails if it overshoots, or stalls for a minute. */
+    void await(String counterName, long expected, Count count) throws IOException {
+        long lastChangeNanos = System.nanoTime();
+        for (long before = -1, now = count.read(); now != expected; before = now, now = count.read()) {
             if (now != before) {
-                changed = System.nanoTime();
+                lastChangeNanos = System.nanoTime();
             }
             require(
-                    now < wanted && System.nanoTime() - changed < STALL_MAX.toNanos(),
-                    "the server has %d %s, expected %d".formatted(now, what, wanted));
+                    now < expected && System.nanoTime() - lastChangeNanos < STALL_MAX.toNanos(),
+                    "the server has %d %s, expected %d".formatted(now, counterName, expected));
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
-    static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new MeasurementException(otherwise);
+    static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new MeasurementException(message);
         }
     }
 }

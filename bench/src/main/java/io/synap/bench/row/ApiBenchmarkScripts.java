@@ -27,26 +27,26 @@ public final class ApiBenchmarkScripts {
 
     private ApiBenchmarkScripts() {}
 
-    /** The upload and the analysis of a file, and questions about the result. */
+    /** Measures the upload and analysis of a log file, and queries on the result. */
     public static void files(ApiBenchmarkContext run) throws IOException, InterruptedException {
         BenchHttpClient api = run.api();
         int lines = run.count(FILE_LINES);
         long now = System.currentTimeMillis();
         String text =
                 new LogLineGenerator(1).text(lines, now - Duration.ofHours(1).toMillis(), now);
-        String size = grouped(lines) + " lines";
+        String size = formatCount(lines) + " lines";
         AtomicInteger projects = new AtomicInteger();
         run.time("logs.file.upload", "upload and mining of " + size, () -> {
-            var _ = upload(run, run.project("upload-" + projects.incrementAndGet()), text);
+            var _ = upload(run, run.createProject("upload-" + projects.incrementAndGet()), text);
         });
-        String project = run.project("shop");
+        String project = run.createProject("shop");
         String analyses = project + "/analyses";
         String request = "{\"wait\":true,\"file\":\"" + upload(run, project, text) + "\"";
         run.time("logs.file.analysis", "analysis of " + size, () -> {
-            JsonNode answer = api.post(analyses, request + ",\"refresh\":true}");
-            // On a slow machine the server answers before the end.
-            if (answer.path("records").asLong() != lines) {
-                String path = analyses + "/" + answer.path("id").asText();
+            JsonNode response = api.post(analyses, request + ",\"refresh\":true}");
+            // On a slow machine the response arrives before the analysis completes.
+            if (response.path("records").asLong() != lines) {
+                String path = analyses + "/" + response.path("id").asText();
                 run.await(
                         "analysed lines",
                         lines,
@@ -85,9 +85,12 @@ public final class ApiBenchmarkScripts {
         }
     }
 
-    /** Batches of requests until they are in their windows, and questions to the windows. */
+    /**
+     * Measures the ingestion of request records until they are aggregated into time windows, and queries on those
+     * windows.
+     */
     public static void requests(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        String project = run.project("shop");
+        String project = run.createProject("shop");
         String monitor = "/api/v1/monitor";
         String batch = batchOfRequests();
         int batches = run.count(BATCHES);
@@ -102,7 +105,7 @@ public final class ApiBenchmarkScripts {
                             .get(monitor + "/metrics/status?project=shop")
                             .at("/data/0/folded")
                             .asLong());
-            OperationCost cost = watch.per(count);
+            OperationCost cost = watch.costPerOperation(count);
             if (round >= 0) {
                 String title = "batches of requests, until they are in windows";
                 run.add("logs.requests.throughput", title, "records/s", cost.perSecond());
@@ -141,11 +144,11 @@ public final class ApiBenchmarkScripts {
         return batch.toString();
     }
 
-    /** Jobs with a worker: each is on disk before it is answered. */
+    /** Measures job submission and processing. Each job is persisted before the server responds. */
     public static void jobs(ApiBenchmarkContext run) throws IOException, InterruptedException {
         BenchHttpClient api = run.api();
         api.post("/api/v1/jobs", "{\"type\":\"mail\",\"handler\":\"worker\"}");
-        String queue = "/api/v1/queues/" + BenchHttpClient.encoded("{logs}:jobs:mail");
+        String queue = "/api/v1/queues/" + BenchHttpClient.urlEncode("{logs}:jobs:mail");
         ApiBenchmarkContext.Numbered publish =
                 number -> api.post("/api/v1/jobs/mail/run", "{\"payload\":" + number + "}");
         ApiBenchmarkContext.Numbered work = _ -> {
@@ -158,7 +161,7 @@ public final class ApiBenchmarkScripts {
         for (int round = -1; round < run.rounds(); round++) {
             CpuStopwatch watch = run.stopwatch();
             run.inParallel(jobs, publish);
-            double rate = watch.per(jobs).perSecond();
+            double rate = watch.costPerOperation(jobs).perSecond();
             run.inParallel(jobs, work);
             if (round >= 0) {
                 run.add("logs.jobs.throughput", "jobs published by four clients", "jobs/s", rate);
@@ -171,35 +174,35 @@ public final class ApiBenchmarkScripts {
         run.timeGet("logs.jobs.history", "a page of the job history", "/api/v1/jobs/runs", "/data/0");
     }
 
-    /** Lists that grow with their content: patterns, projects, and the metrics of queues. */
+    /** Measures endpoints whose cost grows with the number of patterns, projects or queues. */
     public static void lists(ApiBenchmarkContext run) throws IOException, InterruptedException {
         BenchHttpClient api = run.api();
         int queues = run.count(QUEUES);
         run.inParallel(queues, number -> api.put("/api/v1/queues/queue-" + number, "{}"));
-        run.time("lists.metrics", "/metrics with " + grouped(queues) + " queues", () -> drain(api, "/metrics"));
+        run.time("lists.metrics", "/metrics with " + formatCount(queues) + " queues", () -> drain(api, "/metrics"));
 
         int patterns = run.count(PATTERNS);
-        String project = run.project("patterns");
+        String project = run.createProject("patterns");
         CpuStopwatch watch = run.stopwatch();
-        var _ = upload(run, project, unlikeLines(patterns));
-        double cpu = watch.per(patterns).serverMicros();
-        long found = api.get(project + "/streaming/stats").path("patterns").asLong();
+        var _ = upload(run, project, dissimilarLines(patterns));
+        double cpu = watch.costPerOperation(patterns).serverMicros();
+        long minedPatterns = api.get(project + "/streaming/stats").path("patterns").asLong();
         ApiBenchmarkContext.require(
-                found > patterns / 2, patterns + " different lines have only " + found + " patterns");
+                minedPatterns > patterns / 2, patterns + " different lines have only " + minedPatterns + " patterns");
         run.add("lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
         run.add(
                 "lists.pattern.heap",
                 "heap per pattern",
                 "bytes",
-                run.server().metric("synap_logs_worker_memory_bytes") / found);
-        run.timeGet("lists.patterns", "a page of " + grouped(patterns) + " patterns", project + "/patterns", "/data/0");
+                run.server().metric("synap_logs_worker_memory_bytes") / minedPatterns);
+        run.timeGet("lists.patterns", "a page of " + formatCount(patterns) + " patterns", project + "/patterns", "/data/0");
 
         int projects = run.count(PROJECTS);
-        run.inParallel(projects, number -> api.post(run.project("p" + number) + "/logs", "order 17 is paid"));
-        run.timeGet("lists.projects", "a page of " + grouped(projects) + " projects", "/api/v1/projects", "/data/0");
+        run.inParallel(projects, number -> api.post(run.createProject("p" + number) + "/logs", "order 17 is paid"));
+        run.timeGet("lists.projects", "a page of " + formatCount(projects) + " projects", "/api/v1/projects", "/data/0");
     }
 
-    private static String unlikeLines(int lines) {
+    private static String dissimilarLines(int lines) {
         SplittableRandom random = new SplittableRandom(1);
         StringBuilder text = new StringBuilder();
         for (int i = 1; i <= lines * 6; i++) {
@@ -209,7 +212,7 @@ public final class ApiBenchmarkScripts {
         return text.toString();
     }
 
-    private static String grouped(int count) {
+    private static String formatCount(int count) {
         return String.format(Locale.ROOT, "%,d", count);
     }
 }

@@ -20,8 +20,8 @@ import org.HdrHistogram.Histogram;
 /** Queues or streams: throughput, latency of confirms, and the server's CPU time. Confined to the measuring thread. */
 public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     private static final double NANOS_PER_MILLI = 1e6;
-    /** The time that connections need to warm up. */
-    private static final Duration LEAD = Duration.ofMillis(300);
+    /** The warm-up time of fresh connections before each measurement. */
+    private static final Duration CONNECTION_WARM_UP = Duration.ofMillis(300);
 
     /**
      * A load on a queue or a stream.
@@ -55,12 +55,12 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     }
 
     private final Spec spec;
-    private final Map<String, Long> held = new HashMap<>();
+    private final Map<String, Long> expectedCounts = new HashMap<>();
     private final String id;
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
     private final GeneratorCosts generator = new GeneratorCosts();
 
-    /** @param id the start of the ids of its metrics, as {@code SUITE.ROW} */
+    /** Creates the benchmark. @param id the prefix of its metric ids, as {@code SUITE.ROW} */
     public BrokerThroughputBenchmark(String id, Spec spec, List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.id = id;
         this.spec = spec;
@@ -71,46 +71,47 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         List<BenchmarkTarget<BrokerBenchClient>> compared = env.withFsyncPolicy(targets);
         WarmUpCurve warmUp = new WarmUpCurve();
-        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, compared)) {
-            // One after the other, so that Synap's warm-up is measured from its start and without other servers.
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, compared)) {
+            // Servers start one at a time, so that Synap's warm-up is measured from startup and without other servers
+            // running.
             env.startTargets(List.of(target), spec.persistence());
             BrokerDestination destination = destination(env, target).create();
-            held.put(target.name(), spec.preload());
+            expectedCounts.put(target.name(), spec.preload());
             if (spec.preload() > 0) {
-                // In batches of the size that is read, because Kafka returns only whole batches.
+                // Preloads with the read batch size, because Kafka returns only whole batches.
                 destination.fill(spec.preload(), spec.batch());
-                destination.requireHeld(spec.preload());
+                destination.awaitMessageCount(spec.preload());
             }
-            env.say("warming %s", target.name());
-            if (spec.equals(Spec.SET) && target.source().equals(env.ours())) {
+            env.printProgress("warming %s", target.name());
+            if (spec.equals(Spec.SET) && target.source().equals(env.synap())) {
                 warmUp.record(
                         env.warmUp(target.source()),
-                        window -> flow(env, target, window).cost().perSecond());
+                        window -> runLoad(env, target, window).cost().perSecond());
             } else {
-                var _ = flow(env, target, env.warmUp(target.source()));
+                var _ = runLoad(env, target, env.warmUp(target.source()));
             }
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, compared)) {
-                keep(env, target.name(), flow(env, target, env.settings().steady()));
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, compared)) {
+                recordOutcome(env, target.name(), runLoad(env, target, env.settings().steady()));
             }
         }
         if (spec.equals(Spec.SET)) {
             measureOneClient(env, compared);
         }
-        warmUp.report(env, id + ".warm-up", throughput(env).median(env.ours().name()));
+        warmUp.report(env, id + ".warm-up", throughput(env).median(env.synap().name()));
         env.note(
                 "%d publishers and %d consumers; µs of the generator's CPU/%s: %s",
-                spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::least));
+                spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::min));
     }
 
-    /** One client gains nothing from batched commits, so its latency is that of a whole commit. */
+    /** Measures a single client, which gains nothing from group commit and so sees the full commit latency. */
     private void measureOneClient(BenchmarkEnvironment env, List<BenchmarkTarget<BrokerBenchClient>> compared)
             throws IOException, InterruptedException {
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, compared)) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, compared)) {
                 BrokerLoadGenerator.Outcome outcome =
-                        flow(env, target, 1, env.settings().steady());
+                        runLoad(env, target, 1, env.settings().steady());
                 env.versusPeers(id + ".one-client.p50", "one client, p50", "ms")
                         .add(target.name(), outcome.confirmNanos().getValueAtPercentile(50) / NANOS_PER_MILLI);
                 env.versusPeers(id + ".one-client.cpu", "one client", "µs CPU/" + spec.item())
@@ -124,28 +125,28 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
         return new BrokerDestination(target.client(), env.server(target).port(), name);
     }
 
-    private BrokerLoadGenerator.Outcome flow(
+    private BrokerLoadGenerator.Outcome runLoad(
             BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, Duration measured)
             throws IOException, InterruptedException {
-        return flow(env, target, spec.publishers(), measured);
+        return runLoad(env, target, spec.publishers(), measured);
     }
 
-    private BrokerLoadGenerator.Outcome flow(
+    private BrokerLoadGenerator.Outcome runLoad(
             BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, int publishers, Duration measured)
             throws IOException, InterruptedException {
-        BrokerDestination to = destination(env, target);
+        BrokerDestination destination = destination(env, target);
         long backlogMax = 8L * spec.batch() * Math.max(publishers, spec.takers());
         BrokerLoadGenerator.Plan plan =
-                new BrokerLoadGenerator.Plan(publishers, spec.takers(), spec.batch(), backlogMax, LEAD, measured);
+                new BrokerLoadGenerator.Plan(publishers, spec.takers(), spec.batch(), backlogMax, CONNECTION_WARM_UP, measured);
         BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(
                         plan,
-                        () -> to.client().publisher(to.port(), to.name()),
-                        () -> to.client().taker(to.port(), to.name(), spec.batch()),
+                        () -> destination.client().publisher(destination.port(), destination.name()),
+                        () -> destination.client().consumer(destination.port(), destination.name(), spec.batch()),
                         env.server(target)::cpuMicros)
                 .run();
-        // Events that are only read stay.
+        // A read-only load removes no events.
         long removed = publishers > 0 ? outcome.taken() : 0;
-        to.requireHeld(held.merge(target.name(), outcome.published() - removed, Long::sum));
+        destination.awaitMessageCount(expectedCounts.merge(target.name(), outcome.published() - removed, Long::sum));
         return outcome;
     }
 
@@ -153,7 +154,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
         return env.versusPeers(id + ".throughput", spec.title(), spec.item() + "/s");
     }
 
-    private void keep(BenchmarkEnvironment env, String name, BrokerLoadGenerator.Outcome outcome) {
+    private void recordOutcome(BenchmarkEnvironment env, String name, BrokerLoadGenerator.Outcome outcome) {
         OperationCost cost = outcome.cost();
         throughput(env).add(name, cost.perSecond());
         env.versusPeers(id + ".cpu", spec.title(), "µs CPU/" + spec.item()).add(name, cost.serverMicros());
@@ -168,7 +169,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
             env.versusPeers(id + ".confirm.p99", title + ", p99", "ms").add(name, p99);
             confirmed = String.format(Locale.ROOT, ", confirm p99 %.2f ms", p99);
         }
-        env.say(
+        env.printProgress(
                 "%-16s %,9.0f %s/s, %.2f µs CPU%s; generator %.2f µs CPU",
                 name, cost.perSecond(), spec.item(), cost.serverMicros(), confirmed, cost.generatorMicros());
     }

@@ -32,7 +32,11 @@ final class CheckedGrowthLoad implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(20);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** @param eventsDisordered those that arrived again, or after a later one of their room */
+    /**
+     * The verification results.
+     *
+     * @param eventsDisordered the number of events that arrived twice, or out of order within their room
+     */
     record Totals(
             int writes,
             int writesLost,
@@ -57,9 +61,9 @@ final class CheckedGrowthLoad implements AutoCloseable {
     private volatile int step;
 
     // The writer's state: the numbers that were acknowledged.
-    private final BitSet keys = new BitSet();
-    private final BitSet events = new BitSet();
-    private final BitSet messages = new BitSet();
+    private final BitSet ackedKeys = new BitSet();
+    private final BitSet ackedEvents = new BitSet();
+    private final BitSet ackedMessages = new BitSet();
     private final List<String> failures = new ArrayList<>();
     private long slowestNanos;
 
@@ -80,7 +84,7 @@ final class CheckedGrowthLoad implements AutoCloseable {
         for (int first = 0; first < initialKeys; first += BATCH) {
             var _ = batch(IntStream.range(first, Math.min(initialKeys, first + BATCH)), this::set);
         }
-        keys.set(0, initialKeys);
+        ackedKeys.set(0, initialKeys);
         step = initialKeys - 1;
         SynapClient reader = connect(firstGroup.reversed());
         for (int room = 0; room < ROOMS; room++) {
@@ -106,7 +110,7 @@ final class CheckedGrowthLoad implements AutoCloseable {
                 received.add(message.payload());
             }
         });
-        // The response follows that of the subscription, on the same connection.
+        // A round trip on the same connection ensures that the subscription is active.
         var _ = client.pubsub().blocking().subscribers(CHANNEL);
         received.expectFrom(step + 1);
         channels.add(received);
@@ -114,12 +118,12 @@ final class CheckedGrowthLoad implements AutoCloseable {
 
     private void write() throws InterruptedException {
         for (int number = step + 1; !stopped; number++) {
-            int own = number;
-            step = own;
-            String text = Integer.toString(own);
-            send(keys, own, () -> writer.kv().blocking().set(key(own), value(own)));
-            send(events, own, () -> writer.rooms().blocking().publish(room(own), text));
-            send(messages, own, () -> writer.pubsub().blocking().publish(CHANNEL, text));
+            int sequence = number;
+            step = sequence;
+            String text = Integer.toString(sequence);
+            send(ackedKeys, sequence, () -> writer.kv().blocking().set(key(sequence), value(sequence)));
+            send(ackedEvents, sequence, () -> writer.rooms().blocking().publish(room(sequence), text));
+            send(ackedMessages, sequence, () -> writer.pubsub().blocking().publish(CHANNEL, text));
             Thread.sleep(PAUSE);
         }
     }
@@ -139,35 +143,35 @@ final class CheckedGrowthLoad implements AutoCloseable {
     Totals finish(List<RestartableSynapNode> members) throws IOException, InterruptedException {
         stopped = true;
         thread.join(writing, TIMEOUT.multipliedBy(4));
-        int lastMessage = messages.length() - 1;
-        // What is missing after the timeout counts as lost.
+        int lastMessage = ackedMessages.length() - 1;
+        // Deliveries still missing after the timeout count as lost.
         var _ = thread.await(
                 () -> eventsLost() == 0 && channels.stream().allMatch(each -> each.has(lastMessage)), TIMEOUT);
         return new Totals(
-                keys.cardinality(),
+                ackedKeys.cardinality(),
                 keysLost(connect(members)),
-                events.cardinality(),
+                ackedEvents.cardinality(),
                 eventsLost(),
                 rooms.stream().mapToInt(Received::disordered).sum(),
-                channels.stream().mapToInt(each -> each.expected(messages)).sum(),
-                channels.stream().mapToInt(each -> each.missing(messages)).sum(),
+                channels.stream().mapToInt(each -> each.expected(ackedMessages)).sum(),
+                channels.stream().mapToInt(each -> each.missing(ackedMessages)).sum(),
                 slowestNanos / 1e6,
                 List.copyOf(failures));
     }
 
     private int eventsLost() {
-        return (int) events.stream()
+        return (int) ackedEvents.stream()
                 .filter(number -> !rooms.get(number % ROOMS).has(number))
                 .count();
     }
 
     private int keysLost(SynapClient reader) {
         int lost = 0;
-        for (int first = 0; first < keys.length(); first += BATCH) {
-            List<Boolean> found = batch(
-                    IntStream.range(first, first + BATCH).filter(keys::get),
+        for (int first = 0; first < ackedKeys.length(); first += BATCH) {
+            List<Boolean> matches = batch(
+                    IntStream.range(first, first + BATCH).filter(ackedKeys::get),
                     number -> reader.kv().get(key(number)).thenApply(Optional.of(value(number))::equals));
-            lost += (int) found.stream().filter(each -> !each).count();
+            lost += (int) matches.stream().filter(each -> !each).count();
         }
         return lost;
     }

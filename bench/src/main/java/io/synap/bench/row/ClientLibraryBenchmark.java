@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /**
- * One connection of each client library to the same server, with many concurrent calls and with blocking ones. Confined
+ * Compares client libraries with one connection each to the same server, using pipelined and blocking calls. Confined
  * to the measuring thread.
  */
 public final class ClientLibraryBenchmark implements BenchmarkScenario {
@@ -29,21 +29,21 @@ public final class ClientLibraryBenchmark implements BenchmarkScenario {
     /** A client library; Synap's is the first. */
     private record Side(String name, Function<BenchServer, ClientBenchDriver> opener) {}
 
-    private static final List<Side> SIDES = List.of(
+    private static final List<Side> LIBRARIES = List.of(
             new Side(SynapLauncher.NAME, server -> new SynapBenchDriver(server.httpPort())),
             new Side("Lettuce", server -> new LettuceBenchDriver(server.port(), false)),
             new Side("Lettuce flushed", server -> new LettuceBenchDriver(server.port(), true)));
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC);
-        for (Side side : SIDES) {
-            env.say("warming %s", side.name());
-            run(env, side, server, false);
+        BenchServer server = env.startSynap(BenchPersistenceMode.EVERYSEC);
+        for (Side library : LIBRARIES) {
+            env.printProgress("warming %s", library.name());
+            run(env, library, server, false);
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (Side side : env.turns(round, SIDES, Side::name)) {
-                run(env, side, server, true);
+            for (Side library : env.inRoundOrder(round, LIBRARIES, Side::name)) {
+                run(env, library, server, true);
             }
         }
         env.note(
@@ -52,35 +52,35 @@ public final class ClientLibraryBenchmark implements BenchmarkScenario {
                 env.settings().count(CALLS), WINDOW, KEYS, SINGLE_CALLS, LettuceBenchDriver.version());
     }
 
-    private void run(BenchmarkEnvironment env, Side side, BenchServer server, boolean kept)
+    private void run(BenchmarkEnvironment env, Side library, BenchServer server, boolean isRecorded)
             throws IOException, InterruptedException {
-        try (ClientBenchDriver driver = side.opener().apply(server)) {
+        try (ClientBenchDriver driver = library.opener().apply(server)) {
             long calls = env.settings().count(CALLS);
             for (boolean writes : new boolean[] {true, false}) {
                 PipelinedCallLoad load =
                         new PipelinedCallLoad(new PipelinedCallLoad.Plan(writes, KEYS, WINDOW), driver);
                 OperationCost outcome = load.run(calls, server::cpuMicros);
-                if (kept) {
-                    keep(env, side, writes ? "set" : "get", outcome);
+                if (isRecorded) {
+                    recordCost(env, library, writes ? "set" : "get", outcome);
                 }
             }
-            double single =
-                    new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver).oneByOne(SINGLE_CALLS);
-            if (kept) {
-                env.versusPeers(PREFIX + "single.time", "GET, sequential", "µs").add(side.name(), single);
-                env.say("%-16s one by one %.1f µs", side.name(), single);
+            double sequentialMicros =
+                    new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver).medianSequentialMicros(SINGLE_CALLS);
+            if (isRecorded) {
+                env.versusPeers(PREFIX + "single.time", "GET, sequential", "µs").add(library.name(), sequentialMicros);
+                env.printProgress("%-16s one by one %.1f µs", library.name(), sequentialMicros);
             }
         }
     }
 
-    private void keep(BenchmarkEnvironment env, Side side, String call, OperationCost cost) {
+    private void recordCost(BenchmarkEnvironment env, Side library, String call, OperationCost cost) {
         String id = PREFIX + call;
         String title = call.toUpperCase(Locale.ROOT) + ", pipelined";
-        env.versusPeers(id + ".throughput", title, "ops/s").add(side.name(), cost.perSecond());
-        env.versusPeers(id + ".client", title, "µs client CPU/op").add(side.name(), cost.generatorMicros());
-        env.versusPeers(id + ".server", title, "µs server CPU/op").add(side.name(), cost.serverMicros());
-        env.say(
+        env.versusPeers(id + ".throughput", title, "ops/s").add(library.name(), cost.perSecond());
+        env.versusPeers(id + ".client", title, "µs client CPU/op").add(library.name(), cost.generatorMicros());
+        env.versusPeers(id + ".server", title, "µs server CPU/op").add(library.name(), cost.serverMicros());
+        env.printProgress(
                 "%-16s %s %,10.0f/s, CPU of the client %.2f µs, of the server %.2f µs",
-                side.name(), call, cost.perSecond(), cost.generatorMicros(), cost.serverMicros());
+                library.name(), call, cost.perSecond(), cost.generatorMicros(), cost.serverMicros());
     }
 }

@@ -20,13 +20,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The sockets and the CPU time that room subscribers cost the leader. Confined to the measuring thread. */
+/**
+ * Measures the leader's socket count and CPU share when room subscribers are spread over the cluster. Confined to the
+ * measuring thread.
+ */
 public final class ClusterFanoutBenchmark implements BenchmarkScenario {
     private static final String ID = "cluster.subscribers.";
     private static final String ROOM = "bench";
     private static final String PATH = "/ws/streams/" + ROOM + "?from=next";
-    private static final int ON_FOLLOWERS = 5_000;
-    private static final int ON_ALL_MEMBERS = 3_000;
+    private static final int FOLLOWER_SUBSCRIBERS = 5_000;
+    private static final int CLUSTER_SUBSCRIBERS = 3_000;
     private static final int EVENTS_PER_SECOND = 10;
     private static final int WARM_UP_SECONDS = 15;
 
@@ -34,54 +37,54 @@ public final class ClusterFanoutBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled(TcpSocketStats.PROGRAM);
         env.assume(
-                ProcFsReader.openFilesMax() > ON_FOLLOWERS + 1_000, "it needs more than 6,000 open files (ulimit -n)");
-        BenchServer leader = env.startOurs(BenchPersistenceMode.EVERYSEC);
+                ProcFsReader.openFilesMax() > FOLLOWER_SUBSCRIBERS + 1_000, "it needs more than 6,000 open files (ulimit -n)");
+        BenchServer leader = env.startSynap(BenchPersistenceMode.EVERYSEC);
         try (BenchRespClient client = leader.connect()) {
             RoomFanoutLoad.Appender appender = data -> client.text("XADD", ROOM, "*", "data", data);
             appender.append("creates the room");
-            sockets(env, leader, appender);
-            deliveryCpu(env, leader, appender);
+            measureSockets(env, leader, appender);
+            measureDeliveryCpu(env, leader, appender);
         }
-        if (!KvFailoverClient.SYNAP.leads(leader)) {
+        if (!KvFailoverClient.SYNAP.isLeader(leader)) {
             throw new MeasurementException("the leader has changed during the measurement");
         }
     }
 
-    private static void sockets(BenchmarkEnvironment env, BenchServer leader, RoomFanoutLoad.Appender appender)
+    private static void measureSockets(BenchmarkEnvironment env, BenchServer leader, RoomFanoutLoad.Appender appender)
             throws IOException, InterruptedException {
-        int count = (int) env.settings().count(ON_FOLLOWERS);
+        int count = (int) env.settings().count(FOLLOWER_SUBSCRIBERS);
         Set<Long> pid = Set.of(leader.pid());
         int before = TcpSocketStats.of(env.children(), pid).count();
         try (RoomFanoutLoad load = load(leader.membersExcept(leader))) {
             load.connect(count, PATH);
             requireComplete(load.measure(1, Duration.ofSeconds(1), appender, leader::cpuMicros));
             String title = String.format(Locale.ROOT, "added on the leader by %,d subscribers on followers", count);
-            env.own(ID + "sockets", title, "sockets")
+            env.synapMetric(ID + "sockets", title, "sockets")
                     .unguarded()
                     .add(TcpSocketStats.of(env.children(), pid).count() - before);
         }
     }
 
-    private static void deliveryCpu(BenchmarkEnvironment env, BenchServer leader, RoomFanoutLoad.Appender appender)
+    private static void measureDeliveryCpu(BenchmarkEnvironment env, BenchServer leader, RoomFanoutLoad.Appender appender)
             throws IOException, InterruptedException {
-        int count = (int) env.settings().count(ON_ALL_MEMBERS);
-        ServerCpuClock ofLeader = withoutJit(List.of(leader));
-        ServerCpuClock ofAll = withoutJit(leader.members());
+        int count = (int) env.settings().count(CLUSTER_SUBSCRIBERS);
+        ServerCpuClock leaderCpu = withoutJit(List.of(leader));
+        ServerCpuClock clusterCpu = withoutJit(leader.members());
         try (RoomFanoutLoad load = load(leader.members())) {
             load.connect(count, PATH);
             requireComplete(load.measure(
-                    EVENTS_PER_SECOND, Duration.ofSeconds(env.settings().count(WARM_UP_SECONDS)), appender, ofAll));
+                    EVENTS_PER_SECOND, Duration.ofSeconds(env.settings().count(WARM_UP_SECONDS)), appender, clusterCpu));
             for (int round = 0; round < env.rounds(); round++) {
-                CpuStopwatch watch = new CpuStopwatch(ofLeader);
+                CpuStopwatch watch = new CpuStopwatch(leaderCpu);
                 RoomFanoutLoad.Outcome outcome =
-                        load.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, ofAll);
+                        load.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, clusterCpu);
                 requireComplete(outcome);
                 double micros = outcome.cost().serverMicros();
-                env.own(ID + "leader-share", "leader's share of delivery CPU", "%")
-                        .add(100 * watch.per(outcome.deliveries()).serverMicros() / micros);
-                env.own(ID + "cpu", "append and deliver, all members", "µs CPU/delivery")
+                env.synapMetric(ID + "leader-share", "leader's share of delivery CPU", "%")
+                        .add(100 * watch.costPerOperation(outcome.deliveries()).serverMicros() / micros);
+                env.synapMetric(ID + "cpu", "append and deliver, all members", "µs CPU/delivery")
                         .add(micros);
-                env.own(ID + "p99", "delivery latency, p99", "ms")
+                env.synapMetric(ID + "p99", "delivery latency, p99", "ms")
                         .unguarded()
                         .add(outcome.latencyNanos().getValueAtPercentile(99) / 1e6);
             }

@@ -23,7 +23,7 @@ public final class ClusterGrowthBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeStartable();
         try (var cluster = GrowingSynapCluster.withGrid(
-                        env.ours(), env.newFolder(env.ours()), "cluster.auto_rebalance=true");
+                        env.synap(), env.newFolder(env.synap()), "cluster.auto_rebalance=true");
                 var load = new CheckedGrowthLoad(cluster.addGroup())) {
             load.start((int) env.settings().count(KEYS));
             List<Long> bytes = List.of();
@@ -42,8 +42,8 @@ public final class ClusterGrowthBenchmark implements BenchmarkScenario {
             }
             add(env, "spread", "largest group above the smallest", "%", checkedSpreadPercent(bytes));
             report(env, load.finish(cluster.groups().getLast()));
-            cluster.logged("WARN").forEach(line -> env.say("%s", line));
-            cluster.logged("ERROR").forEach(line -> env.note("%s", line));
+            cluster.logLines("WARN").forEach(line -> env.printProgress("%s", line));
+            cluster.logLines("ERROR").forEach(line -> env.note("%s", line));
         }
     }
 
@@ -69,13 +69,13 @@ public final class ClusterGrowthBenchmark implements BenchmarkScenario {
     private static double checkedSpreadPercent(List<Long> bytes) {
         double percent = 100.0 * Collections.max(bytes) / Collections.min(bytes) - 100;
         if (percent > SPREAD_PERCENT_MAX) {
-            throw new MeasurementException("the bytes of the groups are not even: " + bytes);
+            throw new MeasurementException("data is unbalanced across shard groups: " + bytes);
         }
         return percent;
     }
 
     private static void add(BenchmarkEnvironment env, String id, String title, String unit, double value) {
-        env.own(ID + id, title, unit).unguarded().add(value);
-        env.say("%s: %,.2f %s", title, value, unit);
+        env.synapMetric(ID + id, title, unit).unguarded().add(value);
+        env.printProgress("%s: %,.2f %s", title, value, unit);
     }
 }

@@ -24,10 +24,10 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
     private static final int WRITES_PER_SECOND = 10_000;
     private static final int CONNECTIONS = 4;
 
-    /** @param besideWrites whether other clients write meanwhile */
+    /** One workload. @param besideWrites whether other clients write concurrently */
     private record Work(String id, String title, String operation, long count, boolean besideWrites) {}
 
-    private static final List<Work> WORKS = List.of(
+    private static final List<Work> WORKLOADS = List.of(
             new Work("cluster.keys.set", "SET, pipeline 16", "SET", 1_000_000, false),
             new Work("cluster.keys.get", "GET, pipeline 16", "GET", 3_000_000, false),
             new Work("cluster.keys.mixed", "GET beside 10,000 SET/s", "GET", 3_000_000, true));
@@ -35,27 +35,27 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
-        List<BenchServer> both = env.start(BenchPersistenceMode.EVERYSEC);
-        for (BenchServer server : both) {
+        List<BenchServer> servers = env.start(BenchPersistenceMode.EVERYSEC);
+        for (BenchServer server : servers) {
             ClosedLoopGenerator.load(server.port(), 0, RedisBenchmarkRunner.KEY_SPACE, CONNECTIONS);
             BenchmarkSanityChecks.requireLoaded(server, RedisBenchmarkRunner.KEY_SPACE);
         }
-        for (int i = 0; i < both.size(); i++) {
-            env.say("warming %s", i == 0 ? SynapLauncher.NAME : SINGLE);
-            var _ = writes(both.get(i))
-                    .run(MeasurementWindow.of(env.warmUp(env.sources().get(i))));
+        for (int i = 0; i < servers.size(); i++) {
+            env.printProgress("warming %s", i == 0 ? SynapLauncher.NAME : SINGLE);
+            var _ = writeLoad(servers.get(i))
+                    .run(MeasurementWindow.of(env.warmUp(env.providers().get(i))));
         }
         // The first round only warms up.
         for (int round = 0; round <= env.rounds(); round++) {
-            for (Work work : WORKS) {
-                for (BenchServer server : env.turns(round, both)) {
-                    run(env, server, server.equals(both.getFirst()) ? SynapLauncher.NAME : SINGLE, work, round > 0);
+            for (Work work : WORKLOADS) {
+                for (BenchServer server : env.inRoundOrder(round, servers)) {
+                    run(env, server, server.equals(servers.getFirst()) ? SynapLauncher.NAME : SINGLE, work, round > 0);
                 }
             }
         }
     }
 
-    private static void run(BenchmarkEnvironment env, BenchServer server, String name, Work work, boolean kept)
+    private static void run(BenchmarkEnvironment env, BenchServer server, String name, Work work, boolean isRecorded)
             throws IOException {
         long count = env.settings().count(work.count());
         RedisBenchmarkRunner driver = env.redisBenchmark();
@@ -64,12 +64,12 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
                 () -> driver.cost(server.port(), work.operation(), PIPELINE, count, server::cpuMicros));
         double writesP99 = 0;
         if (work.besideWrites()) {
-            writesP99 = writes(server).run(taskTimer).latencyNanos().getValueAtPercentile(99) / NANOS_PER_MILLI;
+            writesP99 = writeLoad(server).run(taskTimer).latencyNanos().getValueAtPercentile(99) / NANOS_PER_MILLI;
         } else {
             taskTimer.begin(System.nanoTime());
         }
         OperationCost cost = taskTimer.result();
-        if (kept) {
+        if (isRecorded) {
             env.versusPeers(work.id() + ".throughput", work.title(), "op/s").add(name, cost.perSecond());
             env.versusPeers(work.id() + ".cpu", work.title(), "µs CPU/op").add(name, cost.serverMicros());
             if (work.besideWrites()) {
@@ -77,10 +77,10 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
                         .add(name, writesP99);
             }
         }
-        env.say("%-13s %s: %,.0f/s", name, work.title(), cost.perSecond());
+        env.printProgress("%-13s %s: %,.0f/s", name, work.title(), cost.perSecond());
     }
 
-    private static OpenLoopGenerator writes(BenchServer server) {
+    private static OpenLoopGenerator writeLoad(BenchServer server) {
         return new OpenLoopGenerator(new OpenLoopGenerator.Plan(
                 server.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmarkRunner.KEY_SPACE, 100));
     }

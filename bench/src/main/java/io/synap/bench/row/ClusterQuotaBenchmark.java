@@ -28,8 +28,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The requests that three members on a grid admit from one client with a quota of 1,000 a second. Each member answers reads
- * itself, so each counts a part. Confined to the measuring thread.
+ * Measures how many requests three grid members admit from one client with a cluster-wide rate limit of 1,000 per
+ * second. Each member serves reads locally, and so sees only part of the traffic. Confined to the measuring thread.
  */
 public final class ClusterQuotaBenchmark implements BenchmarkScenario {
     private static final int QUOTA = 1_000;
@@ -57,7 +57,7 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         }
     }
 
-    /** @param perSecond the requests that are offered to each member */
+    /** A distribution of load over the members. @param perSecond the request rate offered to each member */
     private record Spread(String name, List<Integer> perSecond) {}
 
     private static final List<Spread> SPREADS =
@@ -70,8 +70,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         try (GrowingSynapCluster cluster = GrowingSynapCluster.withGrid(
-                env.ours(),
-                env.newFolder(env.ours()),
+                env.synap(),
+                env.newFolder(env.synap()),
                 "cluster.reads=member",
                 "rate_limit.enabled=true",
                 "rate_limit.requests_per_second=" + QUOTA)) {
@@ -128,9 +128,9 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         double admittedRate = (admitted.sum() - admittedBefore) / seconds;
         String id = "cluster.quota." + protocol.name().toLowerCase(Locale.ROOT) + "." + spread.name();
         String title = protocol.title + ", " + spread.name() + " load";
-        env.own(id + ".offered", title + ", offered", "op/s").unguarded().add(offeredRate);
-        env.own(id + ".admitted", title + ", admitted", "op/s").unguarded().add(admittedRate);
-        env.say("%s: %,.0f of %,.0f/s", title, admittedRate, offeredRate);
+        env.synapMetric(id + ".offered", title + ", offered", "op/s").unguarded().add(offeredRate);
+        env.synapMetric(id + ".admitted", title + ", admitted", "op/s").unguarded().add(admittedRate);
+        env.printProgress("%s: %,.0f of %,.0f/s", title, admittedRate, offeredRate);
     }
 
     private void connectAndSend(Protocol protocol, RestartableSynapNode member, long pauseNanos) {
@@ -167,11 +167,11 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
                         .toURL()
                         .openConnection(Proxy.NO_PROXY);
         connection.setReadTimeout(TIMEOUT_MILLIS);
-        boolean refused = connection.getResponseCode() == TOO_MANY_REQUESTS;
-        try (InputStream body = refused ? connection.getErrorStream() : connection.getInputStream()) {
+        boolean rateLimited = connection.getResponseCode() == TOO_MANY_REQUESTS;
+        try (InputStream body = rateLimited ? connection.getErrorStream() : connection.getInputStream()) {
             var _ = body.readAllBytes();
         }
-        return !refused;
+        return !rateLimited;
     }
 
     private static boolean readOverWebSocket(SynapClient client) throws IOException, InterruptedException {
@@ -179,7 +179,7 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
             var _ = client.kv().get("k").toCompletableFuture().get();
             return true;
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof SynapClientException refusal && refusal.is(ErrorCode.TOO_MANY_REQUESTS)) {
+            if (e.getCause() instanceof SynapClientException error && error.is(ErrorCode.TOO_MANY_REQUESTS)) {
                 return false;
             }
             throw new IOException(e);

@@ -16,7 +16,7 @@ import java.util.Locale;
 public final class CollectionsBenchmark implements BenchmarkScenario {
     private static final int PIPELINE = 16;
     private static final long COUNT = 1_000_000;
-    /** All servers get the same number, so that their collections have the same size. */
+    /** The commands per run. It is equal for all servers, so that their collections have the same size. */
     private static final long SLICE_COUNT = 500_000;
 
     private static final int BATCH = 1_000;
@@ -39,8 +39,8 @@ public final class CollectionsBenchmark implements BenchmarkScenario {
             Command.of("ZRANGE", "zset", "0", "9"),
             Command.of("EVAL", "return redis.call('INCR', KEYS[1])", "1", "counter:__rand_int__"));
 
-    /** Each creates a collection with five items; # is its number. */
-    private static final List<String> SMALL = List.of(
+    /** Command templates that each create a five-item collection; # stands for the key number. */
+    private static final List<String> SMALL_COLLECTION_COMMANDS = List.of(
             "HSET hash:# name user# email user#@example.com city Lisbon visits # plan free",
             "SADD set:# red# green# blue# black# white#",
             "ZADD zset:# 1 red# 2 green# 3 blue# 4 black# # white#",
@@ -50,41 +50,41 @@ public final class CollectionsBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
         List<BenchServer> servers = env.start(BenchPersistenceMode.NONE);
-        // The commands share code, which is compiled again when another one first uses it.
+        // Warms up all commands first, because they share code that the JIT recompiles when another command reaches it.
         for (Command command : COMMANDS) {
-            for (BenchServer server : env.turns(0, servers)) {
+            for (BenchServer server : env.inRoundOrder(0, servers)) {
                 var _ = run(env, server, command);
             }
         }
         for (Command command : COMMANDS) {
             String id = "collections." + command.id();
-            // The first round is not counted either.
+            // Round 0 is another warm-up.
             for (int round = 0; round <= env.rounds(); round++) {
-                for (BenchServer server : env.turns(round, servers)) {
+                for (BenchServer server : env.inRoundOrder(round, servers)) {
                     RedisBenchmarkRun run = run(env, server, command);
                     if (round > 0) {
-                        run.keep(env, server, id, command.title() + ", pipeline " + PIPELINE);
+                        run.recordSamples(env, server, id, command.title() + ", pipeline " + PIPELINE);
                     }
                 }
             }
         }
         env.stopAll();
-        memory(env, env.start(BenchPersistenceMode.NONE));
+        measureMemory(env, env.start(BenchPersistenceMode.NONE));
     }
 
-    private static void memory(BenchmarkEnvironment env, List<BenchServer> servers) throws IOException {
+    private static void measureMemory(BenchmarkEnvironment env, List<BenchServer> servers) throws IOException {
         long count = env.settings().count(COUNT);
-        for (String command : SMALL) {
+        for (String command : SMALL_COLLECTION_COMMANDS) {
             String type = command.substring(command.indexOf(' ') + 1, command.indexOf(':'));
             String title = String.format(Locale.ROOT, "growth by %,d keys of the type %s", count, type);
-            for (BenchServer server : env.turns(0, servers)) {
+            for (BenchServer server : env.inRoundOrder(0, servers)) {
                 long before = server.residentKib();
                 fill(server, command, count);
                 env.versusRedis("collections.memory." + type, title, "MiB")
                         .add(server.name(), (server.residentKib() - before) / 1024.0);
             }
         }
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             env.versusRedis("collections.memory", "resident with all of these", "MiB")
                     .add(server.name(), server.residentKib() / 1024.0);
         }
@@ -100,15 +100,15 @@ public final class CollectionsBenchmark implements BenchmarkScenario {
     }
 
     private static void fill(BenchServer server, String command, long count) throws IOException {
-        try (BufferedConnection link = new BufferedConnection(server.port())) {
+        try (BufferedConnection connection = new BufferedConnection(server.port())) {
             for (long first = 0; first < count; first += BATCH) {
                 StringBuilder requests = new StringBuilder();
                 for (long key = first; key < first + BATCH; key++) {
                     requests.append(command.replace("#", Long.toString(key))).append("\r\n");
                 }
-                link.send(BenchRespClient.ascii(requests.toString()));
+                connection.send(BenchRespClient.ascii(requests.toString()));
                 for (int i = 0; i < BATCH; i++) {
-                    String reply = link.line();
+                    String reply = connection.readLine();
                     if (!":5".equals(reply)) {
                         throw new MeasurementException(server.name() + " answers " + reply + " to " + command);
                     }

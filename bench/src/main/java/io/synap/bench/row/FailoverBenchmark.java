@@ -16,22 +16,22 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The time from the failure of a leader to the next committed write. Confined to the measuring thread. */
 public record FailoverBenchmark(List<BenchmarkTarget<FailoverClient>> targets) implements BenchmarkScenario {
-    private static final int SETTLE_TURNS = 30;
+    private static final int SETTLE_WRITES = 30;
     private static final Duration SETTLE_PAUSE = Duration.ofMillis(50);
 
     private enum Fault {
-        /** SIGKILL: the kernel closes its connections. */
+        /** SIGKILL: the kernel closes the leader's connections. */
         KILLED,
-        /** SIGSTOP: its connections stay open, as after a power failure. */
+        /** SIGSTOP: the leader's connections stay open, as after a power failure. */
         SILENT
     }
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        for (BenchmarkTarget<FailoverClient> target : env.targetTurns(0, env.withFsyncPolicy(targets))) {
+        for (BenchmarkTarget<FailoverClient> target : env.targetsInRoundOrder(0, env.withFsyncPolicy(targets))) {
             env.startTargets(List.of(target), BenchPersistenceMode.EVERYSEC);
             BenchServer cluster = env.server(target);
-            var _ = HedgedRequests.first(FailoverClient.TIMEOUT, _ -> {
+            var _ = HedgedRequests.firstSuccess(FailoverClient.TIMEOUT, _ -> {
                 target.client().prepare(cluster.members());
                 return true;
             });
@@ -41,8 +41,8 @@ public record FailoverBenchmark(List<BenchmarkTarget<FailoverClient>> targets) i
                 String title = "write pause, " + name + " leader";
                 double longest = 0;
                 for (int round = 0; round < env.rounds(); round++) {
-                    double seconds = pauseNanos(env.children(), cluster, target.client(), fault) / 1e9;
-                    env.say("%-16s %s: %.2f s", target.name(), title, seconds);
+                    double seconds = measureFailoverNanos(env.children(), cluster, target.client(), fault) / 1e9;
+                    env.printProgress("%-16s %s: %.2f s", target.name(), title, seconds);
                     env.versusPeers(id + ".median", title + ", median", "s")
                             .unguarded()
                             .add(target.name(), seconds);
@@ -55,10 +55,10 @@ public record FailoverBenchmark(List<BenchmarkTarget<FailoverClient>> targets) i
         env.note("failovers of each kind for each server: %d", env.rounds());
     }
 
-    private static long pauseNanos(
+    private static long measureFailoverNanos(
             ChildProcessRegistry children, BenchServer cluster, FailoverClient client, Fault fault)
             throws IOException, InterruptedException {
-        for (int turn = 0; turn < SETTLE_TURNS; turn++) {
+        for (int turn = 0; turn < SETTLE_WRITES; turn++) {
             LockSupport.parkNanos(SETTLE_PAUSE.toNanos());
             for (BenchServer member : cluster.members()) {
                 var _ = client.awaitWrite(List.of(member));

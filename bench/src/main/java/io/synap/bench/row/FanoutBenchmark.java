@@ -22,21 +22,23 @@ public record FanoutBenchmark(
         List<BenchmarkTarget<PubSubBenchProtocol>> targets)
         implements BenchmarkScenario {
     private static final int PIPELINE = 16;
-    /** Far below the limit at which any of the servers disconnects a subscriber. */
-    private static final long AHEAD_BYTES_MAX = 4L << 20;
+    /**
+     * The maximum subscriber lag. It is far below the limit at which any of the servers disconnects a slow subscriber.
+     */
+    private static final long LAG_BYTES_MAX = 4L << 20;
     /** The time that connections need to warm up. */
-    private static final Duration LEAD = Duration.ofMillis(300);
+    private static final Duration CONNECTION_WARM_UP = Duration.ofMillis(300);
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.startTargets(targets, BenchPersistenceMode.NONE);
-        for (BenchmarkTarget<PubSubBenchProtocol> target : env.targetTurns(0, targets)) {
-            env.say("warming %s", target.name());
+        for (BenchmarkTarget<PubSubBenchProtocol> target : env.targetsInRoundOrder(0, targets)) {
+            env.printProgress("warming %s", target.name());
             var _ = fanout(env, target, env.warmUp(target.source()));
         }
         GeneratorCosts generator = new GeneratorCosts();
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<PubSubBenchProtocol> target : env.targetTurns(round, targets)) {
+            for (BenchmarkTarget<PubSubBenchProtocol> target : env.targetsInRoundOrder(round, targets)) {
                 FanoutLoadGenerator.Outcome outcome =
                         fanout(env, target, env.settings().steady());
                 OperationCost cost = outcome.cost();
@@ -44,14 +46,14 @@ public record FanoutBenchmark(
                 env.versusPeers(id + ".throughput", title, "deliveries/s").add(name, cost.perSecond());
                 env.versusPeers(id + ".cpu", title, "µs CPU/delivery").add(name, cost.serverMicros());
                 generator.add(name, cost.generatorMicros());
-                env.say(
+                env.printProgress(
                         "%-6s %,10.0f deliveries/s, %.3f µs CPU; generator %.3f µs CPU; %,d deliveries, all compared",
                         name, cost.perSecond(), cost.serverMicros(), cost.generatorMicros(), outcome.deliveries());
             }
         }
         env.note(
                 "1 publisher at pipeline %d; µs of the generator's CPU/delivery: %s",
-                PIPELINE, generator.describe("%s %.3f", generator::least));
+                PIPELINE, generator.describe("%s %.3f", generator::min));
     }
 
     private FanoutLoadGenerator.Outcome fanout(
@@ -59,7 +61,7 @@ public record FanoutBenchmark(
             throws IOException, InterruptedException {
         BenchServer server = env.server(target);
         FanoutLoadGenerator.Plan plan =
-                new FanoutLoadGenerator.Plan(benchTopology, subscribers, PIPELINE, AHEAD_BYTES_MAX, LEAD, measured);
+                new FanoutLoadGenerator.Plan(benchTopology, subscribers, PIPELINE, LAG_BYTES_MAX, CONNECTION_WARM_UP, measured);
         return new FanoutLoadGenerator(plan, target.client(), server.port(), server::cpuMicros).run();
     }
 }

@@ -22,9 +22,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The CPU time of GET on a server with a feature, beside a server without it. Confined to the measuring thread.
+ * Compares the CPU time of GET on servers with and without a feature. Confined to the measuring thread.
  *
- * @param programs what it needs; with {@code wrk} the load is HTTP, otherwise the Redis protocol in pipelines of 16
+ * @param programs the required executables; with {@code wrk} the load is HTTP, otherwise RESP in pipelines of 16
  */
 public record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature)
         implements BenchmarkScenario {
@@ -46,9 +46,9 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
                     "rate-limit", "a rate limit", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::rateLimit),
             new FeatureOverheadBenchmark("tracing", "1 % traced", List.of(WRK), FeatureOverheadBenchmark::tracing));
 
-    /** Prepares what the feature needs, and calls {@code trial} once. */
+    /** Sets up the feature's prerequisites, and calls {@code trial} once. */
     interface Feature {
-        void with(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException;
+        void setUpAndRun(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException;
     }
 
     /** Measures with these settings and environment of the server, and these options of redis-benchmark. */
@@ -118,18 +118,18 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
         programs.forEach(env::assumeInstalled);
         String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
         BenchSampleCollector metric = env.versusPeers("features." + name + ".cpu", load + title, "µs CPU/op");
-        feature.with(env, (settings, environment, clientOptions) -> {
+        feature.setUpAndRun(env, (settings, environment, clientOptions) -> {
             CustomSynapLauncher synapLauncher =
-                    new CustomSynapLauncher(env.children(), (SynapLauncher) env.ours(), settings, environment);
-            List<BenchServer> both = env.start(List.of(synapLauncher, env.ours()), BenchPersistenceMode.NONE);
+                    new CustomSynapLauncher(env.children(), (SynapLauncher) env.synap(), settings, environment);
+            List<BenchServer> servers = env.start(List.of(synapLauncher, env.synap()), BenchPersistenceMode.NONE);
             int first = env.settings().quick() ? -1 : -WARM_ROUNDS;
             for (int round = first; round < env.rounds(); round++) {
-                for (BenchServer server : env.turns(round, both)) {
-                    boolean with = server.equals(both.getFirst());
-                    double cpu = cpuMicros(env, server, with ? clientOptions : List.of(), round == first);
-                    env.say("%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu);
+                for (BenchServer server : env.inRoundOrder(round, servers)) {
+                    boolean featureEnabled = server.equals(servers.getFirst());
+                    double cpu = cpuMicros(env, server, featureEnabled ? clientOptions : List.of(), round == first);
+                    env.printProgress("%s %s: %.3f µs CPU", featureEnabled ? "with" : "without", title, cpu);
                     if (round >= 0) {
-                        metric.add(with ? SynapLauncher.NAME : PLAIN, cpu);
+                        metric.add(featureEnabled ? SynapLauncher.NAME : PLAIN, cpu);
                     }
                 }
             }
@@ -138,20 +138,20 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
         });
     }
 
-    private double cpuMicros(BenchmarkEnvironment env, BenchServer server, List<String> clientOptions, boolean empty)
+    private double cpuMicros(BenchmarkEnvironment env, BenchServer server, List<String> clientOptions, boolean isFirstRun)
             throws IOException, InterruptedException {
         int clients = env.settings().clients();
         if (programs.contains(WRK)) {
             String url = HttpBenchmark.prepare(server, "bench:http");
             long before = server.cpuMicros();
             long requests = new WrkRunner(env.children(), clients)
-                    .run(url, empty && !env.settings().quick() ? HTTP_WARM_UP : Duration.ofSeconds(2))
+                    .run(url, isFirstRun && !env.settings().quick() ? HTTP_WARM_UP : Duration.ofSeconds(2))
                     .requests();
             return (double) (server.cpuMicros() - before) / requests;
         }
         RedisBenchmarkRunner driver = new RedisBenchmarkRunner(env.children(), clients, clientOptions);
         long count = env.settings().count(COUNT);
-        if (empty) {
+        if (isFirstRun) {
             var _ = driver.run(server.port(), "SET", PIPELINE, count);
         }
         long before = server.cpuMicros();

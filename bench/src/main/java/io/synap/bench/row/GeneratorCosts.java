@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** The CPU time that the load generator has used beside each server, for a note. Confined to the measuring thread. */
+/** Collects the load generator's CPU cost per server, for a note in the report. Confined to the measuring thread. */
 final class GeneratorCosts {
     private final Map<String, List<Double>> byServer = new LinkedHashMap<>();
 
@@ -24,10 +24,10 @@ final class GeneratorCosts {
                 .orElseThrow();
     }
 
-    double least(String server) {
+    double min(String server) {
         return Collections.min(byServer.getOrDefault(server, List.of()));
     }
-    /** @param format takes the name of a server and its cost */
+    /** Lists the cost for each server. @param format a format string that takes the server name and the cost */
     String describe(String format, ToDoubleFunction<String> cost) {
         return byServer.keySet().stream()
                 .map(server -> String.format(Locale.ROOT, format, server, cost.applyAsDouble(server)))

@@ -19,8 +19,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * The cost of the grid: an idle node in one and in three shard groups, without and with it, and a single server. Confined
- * to the measuring thread.
+ * Measures the overhead of the grid: idle nodes in one and in three shard groups, with the grid off and on, and a
+ * standalone server. Confined to the measuring thread.
  */
 public final class GridCostBenchmark implements BenchmarkScenario {
     private static final String ID = "cluster.grid.";
@@ -41,32 +41,35 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         env.assumeStartable();
         env.assumeInstalled(TcpSocketStats.PROGRAM);
         singleServer(env);
-        Costs without;
-        try (var cluster = GrowingSynapCluster.withoutGrid(env.ours(), env.newFolder(env.ours()))) {
-            without = grow(env, cluster, "without");
+        Costs withoutGrid;
+        try (var cluster = GrowingSynapCluster.withoutGrid(env.synap(), env.newFolder(env.synap()))) {
+            withoutGrid = grow(env, cluster, "without");
         }
-        Costs with;
-        try (var cluster = GrowingSynapCluster.withGrid(env.ours(), env.newFolder(env.ours()))) {
-            with = grow(env, cluster, "with");
+        Costs withGrid;
+        try (var cluster = GrowingSynapCluster.withGrid(env.synap(), env.newFolder(env.synap()))) {
+            withGrid = grow(env, cluster, "with");
         }
         add(
                 env,
                 "between.ratio",
                 "idle traffic between groups, 9 nodes, with the grid to without",
                 "×",
-                with.nine().groupKilobytesPerSecond() / without.nine().groupKilobytesPerSecond());
+                withGrid.nine().groupKilobytesPerSecond() / withoutGrid.nine().groupKilobytesPerSecond());
         env.note("the figures for 99 nodes are projected, on the line through those of 3 and 9 nodes");
     }
 
-    /** Without a class of the grid's libraries, a server has none of their memory, threads or start time. */
+    /**
+     * Counts the Hazelcast classes that a standalone server loads. With none, the grid costs it no memory, threads or
+     * startup time.
+     */
     private static void singleServer(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        Path folder = env.newFolder(env.ours());
+        Path folder = env.newFolder(env.synap());
         Path log = folder.resolve("classes.log");
         ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder)
                 .withJavaOption(GrowingSynapCluster.JAVA_OPTIONS)
                 .withJavaOption("-Xlog:class+load:file=" + log + ":none:filecount=0");
         try (RestartableSynapNode node =
-                SynapLauncher.of(env.ours()).nodes(options, "single", 1).getFirst()) {
+                SynapLauncher.of(env.synap()).createNodes(options, "single", 1).getFirst()) {
             RestartableSynapNode.start(List.of(node));
             add(env, "single.threads", "threads, single server", "threads", (double) node.threads());
             add(
@@ -76,13 +79,13 @@ public final class GridCostBenchmark implements BenchmarkScenario {
                     "MiB",
                     node.server().residentKib() / 1024.0);
         }
-        if (classes(log, "io.synap.") == 0) {
+        if (countLoadedClasses(log, "io.synap.") == 0) {
             throw new MeasurementException("the JVM has not logged the classes that it loaded");
         }
-        add(env, "single.classes", "Hazelcast classes, single server", "classes", classes(log, "com.hazelcast."));
+        add(env, "single.classes", "Hazelcast classes, single server", "classes", countLoadedClasses(log, "com.hazelcast."));
     }
 
-    private static double classes(Path log, String prefix) throws IOException {
+    private static double countLoadedClasses(Path log, String prefix) throws IOException {
         try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
             return (double) lines.filter(line -> line.startsWith(prefix)).count();
         }
@@ -97,7 +100,7 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         IdleNodeCost three = observe(env, cluster);
         for (int group = 2; group <= GROUPS; group++) {
             var _ = cluster.addGroup();
-            // One shard is enough for the others to depend on the group.
+            // Owning one shard is enough to make the other groups depend on this one.
             cluster.move(group, group);
         }
         Costs costs = new Costs(three, observe(env, cluster));
@@ -139,7 +142,7 @@ public final class GridCostBenchmark implements BenchmarkScenario {
     }
 
     private static void add(BenchmarkEnvironment env, String id, String title, String unit, double value) {
-        env.own(ID + id, title, unit).unguarded().add(value);
-        env.say("%s: %,.2f %s", title, value, unit);
+        env.synapMetric(ID + id, title, unit).unguarded().add(value);
+        env.printProgress("%s: %,.2f %s", title, value, unit);
     }
 }

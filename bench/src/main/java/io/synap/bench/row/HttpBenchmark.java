@@ -19,34 +19,34 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * GET and PUT over HTTP, measured with wrk. Redis has no HTTP, so the CPU time of GET stands beside that of Redis' own
- * GET. Confined to the measuring thread.
+ * Measures GET and PUT over HTTP with wrk. Redis has no HTTP API, so the CPU time of GET is compared with that of its
+ * RESP GET. Confined to the measuring thread.
  */
 public final class HttpBenchmark implements BenchmarkScenario {
     private static final Duration RUN = Duration.ofSeconds(3);
     private static final Duration QUICK_RUN = Duration.ofSeconds(1);
-    private static final String BESIDE = "http.get-beside-resp.cpu";
+    private static final String HTTP_VS_RESP_METRIC = "http.get-beside-resp.cpu";
     private static final long RESP_COUNT = 200_000;
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled("wrk");
         Duration run = env.settings().quick() ? QUICK_RUN : RUN;
-        boolean withPeers = ExecutableFinder.installed(RedisBenchmarkRunner.PROGRAM);
+        boolean withPeers = ExecutableFinder.isInstalled(RedisBenchmarkRunner.PROGRAM);
         List<BenchServer> servers =
-                env.start(withPeers ? env.sources() : List.of(env.ours()), BenchPersistenceMode.NONE);
-        BenchServer ours = servers.getFirst();
-        var _ = prepare(ours, KEY);
-        var _ = KeyRequest.HTTP_PUT.run(env, ours, run);
-        var _ = KeyRequest.HTTP_GET.run(env, ours, run.multipliedBy(2));
+                env.start(withPeers ? env.providers() : List.of(env.synap()), BenchPersistenceMode.NONE);
+        BenchServer synap = servers.getFirst();
+        var _ = prepare(synap, KEY);
+        var _ = KeyRequest.HTTP_PUT.run(env, synap, run);
+        var _ = KeyRequest.HTTP_GET.run(env, synap, run.multipliedBy(2));
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchServer server : env.turns(round, servers)) {
+            for (BenchServer server : env.inRoundOrder(round, servers)) {
                 double cpu =
-                        server.equals(ours) ? sample(env, ours, KeyRequest.HTTP_GET, run) : respCpuMicros(env, server);
-                env.versusRedis(BESIDE, "HTTP GET beside the peer's own GET", "µs CPU/req")
+                        server.equals(synap) ? sample(env, synap, KeyRequest.HTTP_GET, run) : respCpuMicros(env, server);
+                env.versusRedis(HTTP_VS_RESP_METRIC, "HTTP GET beside the peer's own GET", "µs CPU/req")
                         .add(server.name(), cpu);
-                if (server.equals(ours)) {
-                    var _ = sample(env, ours, KeyRequest.HTTP_PUT, run);
+                if (server.equals(synap)) {
+                    var _ = sample(env, synap, KeyRequest.HTTP_PUT, run);
                 }
             }
         }
@@ -57,12 +57,12 @@ public final class HttpBenchmark implements BenchmarkScenario {
     private static double sample(BenchmarkEnvironment env, BenchServer server, KeyRequest request, Duration run)
             throws IOException, InterruptedException {
         OperationCost cost = request.run(env, server, run);
-        env.own(request.id + ".requests", request.title, "req/s").add(cost.perSecond());
-        env.own(request.id + ".cpu", request.title, "µs CPU/req").add(cost.serverMicros());
+        env.synapMetric(request.id + ".requests", request.title, "req/s").add(cost.perSecond());
+        env.synapMetric(request.id + ".cpu", request.title, "µs CPU/req").add(cost.serverMicros());
         return cost.serverMicros();
     }
 
-    /** The same key and value, and as many connections, without a pipeline. */
+    /** Measures the CPU time of a RESP GET with the same key, value and connection count, without pipelining. */
     private static double respCpuMicros(BenchmarkEnvironment env, BenchServer server)
             throws IOException, InterruptedException {
         BenchRespClient.run(server.port(), "SET", KEY, VALUE);

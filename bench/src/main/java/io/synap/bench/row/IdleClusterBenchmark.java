@@ -29,22 +29,23 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
 /**
- * The overhead of an idle node: alone, and in a cluster of one, two and three shard groups of three. Each further group
- * adds the same to every node, so the first two clusters predict the third. Confined to the measuring thread.
+ * Measures the overhead of an idle node: standalone, and in clusters of one, two and three shard groups of three
+ * members. The cost per node grows linearly with the groups, so the first two clusters predict the third. Confined to
+ * the measuring thread.
  */
 public final class IdleClusterBenchmark implements BenchmarkScenario {
     private static final int MEMBERS = 3;
     private static final int GROUPS = 3;
 
-    /** The cluster that the model is extended to: 99 nodes. */
-    private static final int MANY_GROUPS = 33;
+    /** The number of groups that the results are extrapolated to (99 nodes). */
+    private static final int PROJECTED_GROUPS = 33;
 
     private static final int MESSAGES = 1_000;
     private static final String MESSAGE = "x".repeat(100);
     private static final Duration FORWARDING = Duration.ofSeconds(1);
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(1);
 
-    /** All are means of the nodes, except for the last one. */
+    /** The measured costs. All but {@code PUBLISH} are means per node. */
     private enum Cost {
         CPU("idle CPU", "% of a core"),
         RESIDENT("resident", "MiB"),
@@ -72,9 +73,9 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assume(
-                ExecutableFinder.installed(TcpSocketStats.PROGRAM),
+                ExecutableFinder.isInstalled(TcpSocketStats.PROGRAM),
                 TcpSocketStats.PROGRAM + " is not installed (package iproute2)");
-        Path folder = env.newFolder(env.ours());
+        Path folder = env.newFolder(env.synap());
         try {
             var _ = start(env, folder, "single", 1);
             observe(env);
@@ -90,45 +91,45 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
             nodes.forEach(RestartableSynapNode::close);
         }
         int measured = GROUPS * MEMBERS;
-        int many = MANY_GROUPS * MEMBERS;
+        int projectedNodes = PROJECTED_GROUPS * MEMBERS;
         for (Cost cost : Cost.values()) {
             for (int count : byNodes.keySet()) {
-                add(env, cost, "" + count, count == 1 ? "single server" : count + " nodes", at(cost, count));
+                add(env, cost, "" + count, count == 1 ? "single server" : count + " nodes", measuredCost(cost, count));
             }
-            add(env, cost, measured + ".predicted", measured + " nodes, predicted", line(cost, 2, GROUPS));
-            add(env, cost, many + ".predicted", many + " nodes, predicted", line(cost, GROUPS, MANY_GROUPS));
-            env.curve(curve(cost));
+            add(env, cost, measured + ".predicted", measured + " nodes, predicted", extrapolate(cost, 2, GROUPS));
+            add(env, cost, projectedNodes + ".predicted", projectedNodes + " nodes, predicted", extrapolate(cost, GROUPS, PROJECTED_GROUPS));
+            env.addChart(curve(cost));
         }
         env.note(
                 "a prediction is the line through the figures of 3 and 6 nodes; that for %d nodes is the line"
                         + " through 3 and 9",
-                many);
+                projectedNodes);
     }
 
     private static void add(BenchmarkEnvironment env, Cost cost, String id, String title, double value) {
-        env.own(cost.id() + "." + id, cost.title + ", " + title, cost.unit)
+        env.synapMetric(cost.id() + "." + id, cost.title + ", " + title, cost.unit)
                 .unguarded()
                 .add(value);
     }
 
     private List<RestartableSynapNode> start(BenchmarkEnvironment env, Path folder, String prefix, int count)
             throws IOException, InterruptedException {
-        List<RestartableSynapNode> added = ((SynapLauncher) env.ours())
-                .nodes(ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder), prefix, count);
+        List<RestartableSynapNode> added = ((SynapLauncher) env.synap())
+                .createNodes(ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder), prefix, count);
         nodes.addAll(added);
         RestartableSynapNode.start(added);
-        var _ = RestartableSynapNode.leader(added);
+        var _ = RestartableSynapNode.awaitLeader(added);
         return added;
     }
 
-    /** The group gets one shard, which is enough for the others to depend on it. */
+    /** Adds a shard group and moves one shard to it, which is enough to make the other groups depend on it. */
     private void join(List<RestartableSynapNode> members, int group) {
         String list = members.stream().map(RestartableSynapNode::member).collect(Collectors.joining(","));
         try (SynapClient client =
                 SynapClient.connect("127.0.0.1:" + nodes.getFirst().httpPort())) {
-            SynapClient patient = client.within(COMMAND_TIMEOUT);
-            patient.command("cluster.add_group", Arguments.none().text("nodes", list))
-                    .thenCompose(_ -> patient.command(
+            SynapClient adminClient = client.within(COMMAND_TIMEOUT);
+            adminClient.command("cluster.add_group", Arguments.none().text("nodes", list))
+                    .thenCompose(_ -> adminClient.command(
                             "cluster.move",
                             Arguments.none().integer("shard", group).integer("group", group)))
                     .toCompletableFuture()
@@ -158,12 +159,15 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         double idleBytes = idle.kilobytesPerSecond() * nodes.size() * (System.nanoTime() - beginNanos) / 1e6;
         costs.put(Cost.PUBLISH, Math.max(0, sent - idleBytes) / MESSAGES);
         byNodes.put(nodes.size(), costs);
-        env.say("%d measured", nodes.size());
+        env.printProgress("%d measured", nodes.size());
     }
 
-    /** Nobody subscribes. The connection is closed before the count, so that its replies are not counted. */
+    /**
+     * Publishes to a channel without subscribers. The connection is closed before traffic is sampled, so its replies
+     * are not counted.
+     */
     private void publish() throws IOException, InterruptedException {
-        try (BenchRespClient client = RestartableSynapNode.leader(nodes.subList(0, Math.min(MEMBERS, nodes.size())))
+        try (BenchRespClient client = RestartableSynapNode.awaitLeader(nodes.subList(0, Math.min(MEMBERS, nodes.size())))
                 .server()
                 .connect()) {
             for (int i = 0; i < MESSAGES; i++) {
@@ -173,19 +177,22 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         Thread.sleep(FORWARDING);
     }
 
-    /** The cost with some groups, on the line through the costs with one and with the known number of groups. */
-    private double line(Cost cost, int knownGroups, int groups) {
-        double one = at(cost, MEMBERS);
-        return one + (at(cost, knownGroups * MEMBERS) - one) / (knownGroups - 1) * (groups - 1);
+    /**
+     * Extrapolates the cost linearly to {@code groups}, from the measurements with one group and with
+     * {@code measuredGroups}.
+     */
+    private double extrapolate(Cost cost, int measuredGroups, int groups) {
+        double singleGroupCost = measuredCost(cost, MEMBERS);
+        return singleGroupCost + (measuredCost(cost, measuredGroups * MEMBERS) - singleGroupCost) / (measuredGroups - 1) * (groups - 1);
     }
 
-    private double at(Cost cost, int count) {
+    private double measuredCost(Cost cost, int count) {
         return Objects.requireNonNull(Objects.requireNonNull(byNodes.get(count)).get(cost));
     }
 
     private LineChartData curve(Cost cost) {
         List<LineChartData.Point> points = byNodes.keySet().stream()
-                .map(count -> new LineChartData.Point(count, at(cost, count)))
+                .map(count -> new LineChartData.Point(count, measuredCost(cost, count)))
                 .toList();
         return new LineChartData(
                 cost.id(),

@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The resources of a node without clients, as means of all nodes. Immutable.
+ * The mean resource usage per node without clients. Immutable.
  *
- * @param cpuPercent of one core, without the JIT compilers
- * @param kilobytesPerSecond sent to other nodes, without the headers of TCP
- * @param groupKilobytesPerSecond the part of that which goes to other shard groups
+ * @param cpuPercent the percentage of one core, excluding JIT compilation
+ * @param kilobytesPerSecond the traffic sent to other nodes, excluding TCP headers
+ * @param groupKilobytesPerSecond the part of that traffic sent to other shard groups
  */
 record IdleNodeCost(
         double cpuPercent,

@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The CPU time and the memory of an empty server without requests. Confined to the measuring thread.
+ * Measures the CPU time and memory of an empty, idle server. Confined to the measuring thread.
  *
- * @param withPeers false for a cluster, whose stage has a single server as its peer
+ * @param withPeers false for a cluster, whose environment has a standalone server as its peer
  */
 public record IdleServerBenchmark(String suite, boolean withPeers) implements BenchmarkScenario {
-    /** The JVM returns what its compilers have freed every 15 seconds. */
+    /** The JVM returns native memory freed by the JIT compilers to the OS every 15 seconds. */
     private static final Duration SETTLE = Duration.ofSeconds(16);
 
     private static final Duration CLUSTER_SETTLE = Duration.ofSeconds(60);
@@ -28,9 +28,9 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         List<BenchServer> servers =
-                env.start(withPeers ? env.sources() : List.of(env.ours()), BenchPersistenceMode.EVERYSEC);
-        String all = withPeers ? "" : ", all members";
-        String one = withPeers ? "" : ", one member";
+                env.start(withPeers ? env.providers() : List.of(env.synap()), BenchPersistenceMode.EVERYSEC);
+        String cpuTitleSuffix = withPeers ? "" : ", all members";
+        String memoryTitleSuffix = withPeers ? "" : ", one member";
         settle(env, withPeers ? SETTLE : CLUSTER_SETTLE);
         for (int round = 0; round < env.rounds(); round++) {
             List<CpuStopwatch> watches = new ArrayList<>();
@@ -48,16 +48,16 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
                 for (CpuStopwatch member : members) {
                     busiest = Math.max(busiest, percentOfCore(member));
                 }
-                env.own(suite + ".idle.member.cpu", "idle CPU, busiest member", "% of a core")
+                env.synapMetric(suite + ".idle.member.cpu", "idle CPU, busiest member", "% of a core")
                         .unguarded()
                         .add(busiest);
             }
-            for (BenchServer server : env.turns(0, servers)) {
+            for (BenchServer server : env.inRoundOrder(0, servers)) {
 
-                env.versusRedis(suite + ".idle.cpu", "idle CPU" + all, "% of a core")
+                env.versusRedis(suite + ".idle.cpu", "idle CPU" + cpuTitleSuffix, "% of a core")
                         .unguarded()
                         .add(server.name(), percentOfCore(watches.get(servers.indexOf(server))));
-                env.versusRedis(suite + ".idle.resident", "resident, empty" + one, "MiB")
+                env.versusRedis(suite + ".idle.resident", "resident, empty" + memoryTitleSuffix, "MiB")
                         .add(server.name(), server.residentKib() / 1024.0);
             }
         }
@@ -73,14 +73,14 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
     }
 
     private static double percentOfCore(CpuStopwatch watch) throws IOException {
-        OperationCost cost = watch.per(1);
+        OperationCost cost = watch.costPerOperation(1);
         return cost.serverMicros() * cost.perSecond() / 1e4;
     }
 
     private static void pause(Duration duration) {
         long end = System.nanoTime() + duration.toNanos();
-        for (long left = duration.toNanos(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
+        for (long remainingNanos = duration.toNanos(); remainingNanos > 0; remainingNanos = end - System.nanoTime()) {
+            LockSupport.parkNanos(remainingNanos);
         }
     }
 }

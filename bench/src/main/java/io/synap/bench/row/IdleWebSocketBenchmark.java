@@ -13,17 +13,17 @@ import java.time.Duration;
 public final class IdleWebSocketBenchmark implements BenchmarkScenario {
     private static final int SOCKETS = 20_000;
     private static final int QUICK_SOCKETS = 2_000;
-    /** These are opened and closed first, so that memory which the server needs only once is not counted. */
+    /** The number of sockets opened and closed first, so that one-time allocations are not counted. */
     private static final int WARM_SOCKETS = 500;
-    /** The number of other files and connections of the server and of this process. */
-    private static final int OTHER_FILES = 400;
+    /** The file descriptors reserved for other uses in the server and in this process. */
+    private static final int RESERVED_DESCRIPTORS = 400;
 
     private static final Duration SETTLING = Duration.ofSeconds(60);
     private static final Duration QUICK_SETTLING = Duration.ofSeconds(3);
     private static final String PATH = "/ws";
     private static final double BYTES_PER_KIB = 1024;
 
-    /** All in bytes. */
+    /** The server's memory usage in bytes. */
     private record Memory(double resident, double heap, double direct) {
         static Memory of(BenchServer server) throws IOException {
             double heap = server.metric("synap_process_memory_bytes{type=\"heap_used\"}");
@@ -31,7 +31,7 @@ public final class IdleWebSocketBenchmark implements BenchmarkScenario {
             return new Memory(server.residentKib() * BYTES_PER_KIB, heap, direct);
         }
 
-        Memory growthEach(Memory before, int count) {
+        Memory growthPerSocket(Memory before, int count) {
             return new Memory(
                     (resident - before.resident) / count,
                     (heap - before.heap) / count,
@@ -43,29 +43,29 @@ public final class IdleWebSocketBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         boolean quick = env.settings().quick();
         Duration settling = quick ? QUICK_SETTLING : SETTLING;
-        int wanted = quick ? QUICK_SOCKETS : SOCKETS;
-        int count = (int) Math.min(wanted, ProcFsReader.openFilesMax() - OTHER_FILES);
-        BenchServer server = env.startOurs(BenchPersistenceMode.NONE, "http.connections_max=" + 2 * SOCKETS);
+        int targetCount = quick ? QUICK_SOCKETS : SOCKETS;
+        int count = (int) Math.min(targetCount, ProcFsReader.openFilesMax() - RESERVED_DESCRIPTORS);
+        BenchServer server = env.startSynap(BenchPersistenceMode.NONE, "http.connections_max=" + 2 * SOCKETS);
         try (WebSocketEventLoop first = new WebSocketEventLoop(server.httpPort())) {
             first.openIdle(WARM_SOCKETS, PATH);
         }
         Memory before = Memory.of(server);
         try (WebSocketEventLoop idle = new WebSocketEventLoop(server.httpPort())) {
             idle.openIdle(count, PATH);
-            Memory connected = Memory.of(server).growthEach(before, count);
-            env.say("%,d connected: %,.0f B each", count, connected.resident());
-            idle.pass(settling);
-            Memory settled = Memory.of(server).growthEach(before, count);
-            env.say("settled: %,.0f B each", settled.resident());
-            env.own("ws.idle-20000.connected", "idle WebSocket, just connected", "B each")
+            Memory connected = Memory.of(server).growthPerSocket(before, count);
+            env.printProgress("%,d connected: %,.0f B each", count, connected.resident());
+            idle.runFor(settling);
+            Memory settled = Memory.of(server).growthPerSocket(before, count);
+            env.printProgress("settled: %,.0f B each", settled.resident());
+            env.synapMetric("ws.idle-20000.connected", "idle WebSocket, just connected", "B each")
                     .add(connected.resident());
-            env.own("ws.idle-20000.settled", "idle WebSocket, " + settling.toSeconds() + " s later", "B each")
+            env.synapMetric("ws.idle-20000.settled", "idle WebSocket, " + settling.toSeconds() + " s later", "B each")
                     .add(settled.resident());
             env.note(
                     "%,d WebSockets%s, %,d pings answered; growth that /metrics shows: heap %,.0f B each (with"
                             + " garbage), direct memory %,.0f B each",
                     count,
-                    count < wanted ? " (limited by `ulimit -n`)" : "",
+                    count < targetCount ? " (limited by `ulimit -n`)" : "",
                     idle.pings(),
                     settled.heap(),
                     settled.direct());

@@ -26,30 +26,30 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        Path logFolder = env.newFolder(env.ours());
+        Path logFolder = env.newFolder(env.synap());
         List<BenchServer> servers =
-                env.start(env.sources(), BenchPersistenceMode.NONE, options -> logged(options, logFolder));
-        BenchServer ours = servers.getFirst();
-        Path log = logFolder.resolve(ours.pid() + ".log");
+                env.start(env.providers(), BenchPersistenceMode.NONE, options -> withGcLog(options, logFolder));
+        BenchServer synap = servers.getFirst();
+        Path log = logFolder.resolve(synap.pid() + ".log");
         loadAll(env, servers);
         int linesBefore = lines(log).size();
-        mixed(env, ours);
+        runMixedLoad(env, synap);
         List<String> during = lines(log);
-        for (BenchServer server : env.turns(0, servers.subList(1, servers.size()))) {
-            mixed(env, server);
+        for (BenchServer server : env.inRoundOrder(0, servers.subList(1, servers.size()))) {
+            runMixedLoad(env, server);
         }
         // The last lines of the log are written when the server stops.
-        ours.close();
+        synap.close();
         if (Files.exists(log)) {
-            heap(env, GcLog.parse(lines(log)));
-            pauses(env, GcLog.parse(during.subList(linesBefore, during.size())));
+            recordHeap(env, GcLog.parse(lines(log)));
+            recordPauses(env, GcLog.parse(during.subList(linesBefore, during.size())));
         } else {
             env.note("no GC log: the server was not started by this benchmark, or ignores SYNAP_JAVA_OPTS");
         }
     }
 
-    /** Otherwise the JVM would rotate the log at 20 MB. */
-    private static ServerLaunchOptions logged(ServerLaunchOptions options, Path folder) {
+    /** Enables the GC log, with {@code filecount=0} so that the JVM does not rotate it at 20 MB. */
+    private static ServerLaunchOptions withGcLog(ServerLaunchOptions options, Path folder) {
         return options.withJavaOption(
                 "-Xlog:gc*,safepoint:file=" + folder.resolve("%p.log") + ":uptime,level,tags:filecount=0");
     }
@@ -62,7 +62,7 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
             throws IOException, InterruptedException {
         IdleServerBenchmark.settle(env);
         Map<String, Long> emptyKib = new HashMap<>();
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             emptyKib.put(server.name(), server.residentKib());
             load(env, server);
         }
@@ -84,12 +84,12 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
         BenchmarkSanityChecks.requireLoaded(server, keys);
         env.versusRedis("memory.resident", String.format(Locale.ROOT, "resident, %,d keys", keys), "MiB")
                 .add(server.name(), server.residentKib() / 1024.0);
-        env.say("%-5s loaded %,d keys in %.1f s", server.name(), keys, seconds);
+        env.printProgress("%-5s loaded %,d keys in %.1f s", server.name(), keys, seconds);
     }
 
-    private static void mixed(BenchmarkEnvironment env, BenchServer server) throws IOException, InterruptedException {
+    private static void runMixedLoad(BenchmarkEnvironment env, BenchServer server) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        long done = ClosedLoopGenerator.mixed(
+        long done = ClosedLoopGenerator.runMixed(
                 server.port(),
                 env.settings().keys(),
                 MIXED_CONNECTIONS,
@@ -99,32 +99,32 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
         env.versusRedis("memory.resident.after", "resident after the mixed load", "MiB")
                 .add(server.name(), server.residentKib() / 1024.0);
         env.versusRedis("memory.mixed", "mixed load, pipeline 16", "op/s").add(server.name(), rate);
-        env.say("%-5s mixed load: %,.0f op/s", server.name(), rate);
+        env.printProgress("%-5s mixed load: %,.0f op/s", server.name(), rate);
     }
 
-    private static void pauses(BenchmarkEnvironment env, GcLog during) {
-        pause(env, "memory.pause.p99", "GC pause p99", during.pauses(), 0.99);
-        pause(env, "memory.pause.p999", "GC pause p99.9", during.pauses(), 0.999);
-        pause(env, "memory.pause.max", "GC pause max", during.pauses(), 1);
-        pause(env, "memory.safepoint.max", "safepoint max", during.safepoints(), 1);
+    private static void recordPauses(BenchmarkEnvironment env, GcLog during) {
+        recordPauseQuantile(env, "memory.pause.p99", "GC pause p99", during.pauses(), 0.99);
+        recordPauseQuantile(env, "memory.pause.p999", "GC pause p99.9", during.pauses(), 0.999);
+        recordPauseQuantile(env, "memory.pause.max", "GC pause max", during.pauses(), 1);
+        recordPauseQuantile(env, "memory.safepoint.max", "safepoint max", during.safepoints(), 1);
         env.note(
                 "%d GC pauses and %d safepoints in the mixed load",
                 during.pauses().size(), during.safepoints().size());
     }
 
-    /** Without pauses the longest pause is 0. */
-    private static void pause(BenchmarkEnvironment env, String id, String title, List<Double> all, double quantile) {
-        double millis = new BenchSamples(all).quantile(quantile).orElse(0);
+    /** Records a quantile of the pause times, or 0 if there were no pauses. */
+    private static void recordPauseQuantile(BenchmarkEnvironment env, String id, String title, List<Double> pauseMillis, double quantile) {
+        double millis = new BenchSamples(pauseMillis).quantile(quantile).orElse(0);
         env.versusRedis(id, title, "ms").unguarded().add(millis);
     }
 
-    private static void heap(BenchmarkEnvironment env, GcLog whole) {
-        mebibytes(env, "memory.heap.used", "heap used after the last GC", whole.usedBytes());
-        mebibytes(env, "memory.heap.committed", "heap committed", whole.committedBytes());
-        mebibytes(env, "memory.heap.max", "heap max", whole.maxBytes());
+    private static void recordHeap(BenchmarkEnvironment env, GcLog gcLog) {
+        recordMebibytes(env, "memory.heap.used", "heap used after the last GC", gcLog.usedBytes());
+        recordMebibytes(env, "memory.heap.committed", "heap committed", gcLog.committedBytes());
+        recordMebibytes(env, "memory.heap.max", "heap max", gcLog.maxBytes());
     }
 
-    private static void mebibytes(BenchmarkEnvironment env, String id, String title, OptionalLong bytes) {
-        bytes.ifPresent(known -> env.versusRedis(id, title, "MiB").unguarded().add(known / MIB));
+    private static void recordMebibytes(BenchmarkEnvironment env, String id, String title, OptionalLong bytes) {
+        bytes.ifPresent(value -> env.versusRedis(id, title, "MiB").unguarded().add(value / MIB));
     }
 }

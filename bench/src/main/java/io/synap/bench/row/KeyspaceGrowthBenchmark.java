@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.stream.LongStream;
 
 /**
- * Memory for each key, and CPU time for each GET and SET, while one load grows from 10,000 keys by factors of ten.
+ * Measures memory per key and CPU time per GET and SET while the keyspace grows from 10,000 keys by factors of ten.
  * Confined to the measuring thread.
  */
 public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
@@ -29,9 +29,9 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
     private static final Duration WARM_UP = Duration.ofSeconds(3);
 
     private record Measure(String id, String title, String unit, boolean logarithmic) {
-        BenchSampleCollector at(BenchmarkEnvironment env, long keys) {
-            String shown = String.format(Locale.ROOT, "%s, %,d keys", title, keys);
-            return env.versusRedis("growth." + keys + "." + id, shown, unit).unguarded();
+        BenchSampleCollector collector(BenchmarkEnvironment env, long keys) {
+            String label = String.format(Locale.ROOT, "%s, %,d keys", title, keys);
+            return env.versusRedis("growth." + keys + "." + id, label, unit).unguarded();
         }
     }
 
@@ -47,20 +47,20 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
                 .toList();
         List<Measure> measures = List.of(MEMORY, GET, SET);
         // The table is ordered by measure, and then by size.
-        measures.forEach(measure -> sizes.forEach(keys -> measure.at(env, keys)));
+        measures.forEach(measure -> sizes.forEach(keys -> measure.collector(env, keys)));
         List<BenchServer> servers = env.start(BenchPersistenceMode.NONE);
         long loaded = 0;
         for (long keys : sizes) {
-            for (BenchServer server : env.turns(0, servers)) {
+            for (BenchServer server : env.inRoundOrder(0, servers)) {
                 grow(server, loaded, keys);
-                MEMORY.at(env, keys).add(server.name(), server.residentKib() * 1024.0 / keys);
-                env.say("%-6s has %,d keys", server.name(), keys);
+                MEMORY.collector(env, keys).add(server.name(), server.residentKib() * 1024.0 / keys);
+                env.printProgress("%-6s has %,d keys", server.name(), keys);
             }
             loaded = keys;
             for (int round = 0; round < env.rounds(); round++) {
-                for (BenchServer server : env.turns(round, servers)) {
-                    GET.at(env, keys).add(server.name(), cpuMicros(server, keys, 0));
-                    SET.at(env, keys).add(server.name(), cpuMicros(server, keys, 100));
+                for (BenchServer server : env.inRoundOrder(round, servers)) {
+                    GET.collector(env, keys).add(server.name(), cpuMicros(server, keys, 0));
+                    SET.collector(env, keys).add(server.name(), cpuMicros(server, keys, 100));
                 }
             }
         }
@@ -74,11 +74,11 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
         for (BenchServer server : servers) {
             List<LineChartData.Point> points = sizes.stream()
                     .map(keys -> new LineChartData.Point(
-                            (double) keys, measure.at(env, keys).median(server.name())))
+                            (double) keys, measure.collector(env, keys).median(server.name())))
                     .toList();
             lines.add(new LineChartData.Line(server.name(), points));
         }
-        env.curve(new LineChartData(
+        env.addChart(new LineChartData(
                 "growth." + measure.id(),
                 "As the data grows: " + measure.title(),
                 new LineChartData.Axis("stored", "keys", true),
@@ -93,14 +93,14 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
         ClosedLoopGenerator.load(server.port(), from, to, LOAD_CONNECTIONS);
         BenchmarkSanityChecks.requireLoaded(server, to);
         if (from == 0) {
-            var _ = ClosedLoopGenerator.mixed(server.port(), to, CONNECTIONS, WARM_UP, 50);
+            var _ = ClosedLoopGenerator.runMixed(server.port(), to, CONNECTIONS, WARM_UP, 50);
         }
     }
 
     private static double cpuMicros(BenchServer server, long keys, int setPercent)
             throws IOException, InterruptedException {
         CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
-        long done = ClosedLoopGenerator.mixed(server.port(), keys, CONNECTIONS, SLICE, setPercent);
-        return watch.per(done).serverMicros();
+        long operations = ClosedLoopGenerator.runMixed(server.port(), keys, CONNECTIONS, SLICE, setPercent);
+        return watch.costPerOperation(operations).serverMicros();
     }
 }

@@ -21,14 +21,14 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
 /**
- * All servers of keys under one generator, whatever their protocol: SET, GET, and memory per key. Confined to the
- * measuring thread.
+ * Compares key-value stores with one load generator, each over its native protocol: SET, GET, and memory per key.
+ * Confined to the measuring thread.
  */
 public final class KvStoresBenchmark implements BenchmarkScenario {
     private static final long KEYS_MAX = 1_000_000;
     private static final int CONNECTIONS = 8;
     private static final int BATCH = 16;
-    private static final Duration LEAD = Duration.ofMillis(200);
+    private static final Duration CONNECTION_WARM_UP = Duration.ofMillis(200);
 
     /**
      * A kind of server.
@@ -46,7 +46,7 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
     private final List<BenchmarkTarget<Store>> targets;
     private final GeneratorCosts generator = new GeneratorCosts();
 
-    /** @param targets the first is Synap */
+    /** Creates the benchmark. @param targets the first must be Synap */
     public KvStoresBenchmark(List<BenchmarkTarget<Store>> targets) {
         this.targets = targets;
     }
@@ -55,27 +55,27 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         long keys = Math.min(env.settings().keys(), KEYS_MAX);
         Duration slice = env.settings().steady().dividedBy(3);
-        Map<String, Double> bytesEach = new LinkedHashMap<>();
+        Map<String, Double> bytesPerKeyByServer = new LinkedHashMap<>();
         env.startTargets(targets, BenchPersistenceMode.NONE);
-        for (BenchmarkTarget<Store> target : env.targetTurns(0, targets)) {
-            bytesEach.put(target.name(), load(env, target, keys));
+        for (BenchmarkTarget<Store> target : env.targetsInRoundOrder(0, targets)) {
+            bytesPerKeyByServer.put(target.name(), load(env, target, keys));
             Duration warmUp = env.warmUp(target.source()).dividedBy(2);
             for (Operation operation : Operation.values()) {
-                var _ = flow(env, target, operation, keys, warmUp);
+                var _ = runLoad(env, target, operation, keys, warmUp);
             }
         }
         for (int round = 0; round < env.rounds(); round++) {
             for (Operation operation : Operation.values()) {
-                for (BenchmarkTarget<Store> target : env.targetTurns(round, targets)) {
-                    keep(env, target.name(), operation, flow(env, target, operation, keys, slice));
+                for (BenchmarkTarget<Store> target : env.targetsInRoundOrder(round, targets)) {
+                    recordCost(env, target.name(), operation, runLoad(env, target, operation, keys, slice));
                 }
             }
         }
-        for (BenchmarkTarget<Store> target : env.targetTurns(0, targets)) {
+        for (BenchmarkTarget<Store> target : env.targetsInRoundOrder(0, targets)) {
             requireSize(env, target, keys);
         }
         String title = String.format(Locale.ROOT, "memory of %,d keys", keys);
-        bytesEach.forEach(env.versusPeers("stores.memory.each", title, "B each")::add);
+        bytesPerKeyByServer.forEach(env.versusPeers("stores.memory.each", title, "B each")::add);
         env.note(
                 "%d connections; µs of the generator's CPU/op: %s",
                 CONNECTIONS, generator.describe("%s %.2f", generator::median));
@@ -86,25 +86,25 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
         return target.client().protocol().connect(env.server(target).port());
     }
 
-    /** Returns the memory of a key in bytes. */
+    /** Loads the keys, and returns the memory per key in bytes. */
     private static double load(BenchmarkEnvironment env, BenchmarkTarget<Store> target, long keys)
             throws IOException, InterruptedException {
         requireSize(env, target, 0);
         long before = memoryBytes(env, target);
-        try (KvBenchConnection link = connect(env, target)) {
+        try (KvBenchConnection connection = connect(env, target)) {
             for (long key = 0; key < keys; key += KvBenchConnection.BATCH_MAX) {
                 long[] batch = LongStream.range(key, Math.min(keys, key + KvBenchConnection.BATCH_MAX))
                         .toArray();
-                link.set(batch, batch.length);
+                connection.set(batch, batch.length);
             }
         }
         requireSize(env, target, keys);
-        double each = (double) (memoryBytes(env, target) - before) / keys;
-        env.say("%-10s %.1f B for each of %,d keys; warming", target.name(), each, keys);
-        return each;
+        double bytesPerKey = (double) (memoryBytes(env, target) - before) / keys;
+        env.printProgress("%-10s %.1f B for each of %,d keys; warming", target.name(), bytesPerKey, keys);
+        return bytesPerKey;
     }
 
-    /** The resident memory of a JVM with a large heap is mostly garbage and free room, so only its objects count. */
+    /** Uses the live heap size for on-heap stores, because their RSS is mostly garbage and free space. */
     private static long memoryBytes(BenchmarkEnvironment env, BenchmarkTarget<Store> target)
             throws IOException, InterruptedException {
         BenchServer server = env.server(target);
@@ -115,48 +115,48 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
 
     private static void requireSize(BenchmarkEnvironment env, BenchmarkTarget<Store> target, long keys)
             throws IOException {
-        try (KvBenchConnection link = connect(env, target)) {
-            long size = link.size();
+        try (KvBenchConnection connection = connect(env, target)) {
+            long size = connection.size();
             if (size != keys) {
                 throw new MeasurementException("%s has %d keys, expected %d".formatted(target.name(), size, keys));
             }
         }
     }
 
-    private OperationCost flow(
+    private OperationCost runLoad(
             BenchmarkEnvironment env, BenchmarkTarget<Store> target, Operation operation, long keys, Duration measured)
             throws IOException, InterruptedException {
         return new BrokerLoadGenerator(
-                        new BrokerLoadGenerator.Plan(CONNECTIONS, 0, BATCH, 0, LEAD, measured),
+                        new BrokerLoadGenerator.Plan(CONNECTIONS, 0, BATCH, 0, CONNECTION_WARM_UP, measured),
                         () -> randomKeys(connect(env, target), operation, keys),
                         () -> {
-                            throw new UnsupportedOperationException("nobody takes keys");
+                            throw new UnsupportedOperationException("the key-value load has no consumers");
                         },
                         env.server(target)::cpuMicros)
                 .run()
                 .cost();
     }
 
-    private BenchPublisher randomKeys(KvBenchConnection link, Operation operation, long keys) {
+    private BenchPublisher randomKeys(KvBenchConnection connection, Operation operation, long keys) {
         SplittableRandom random = seeds.split();
         long[] batch = new long[BATCH];
-        return BenchPublisher.over(link, count -> {
+        return BenchPublisher.over(connection, count -> {
             for (int i = 0; i < count; i++) {
                 batch[i] = random.nextLong(keys);
             }
             switch (operation) {
-                case SET -> link.set(batch, count);
-                case GET -> link.get(batch, count);
+                case SET -> connection.set(batch, count);
+                case GET -> connection.get(batch, count);
             }
         });
     }
 
-    private void keep(BenchmarkEnvironment env, String name, Operation operation, OperationCost cost) {
+    private void recordCost(BenchmarkEnvironment env, String name, Operation operation, OperationCost cost) {
         String id = "stores." + operation.name().toLowerCase(Locale.ROOT);
         String title = operation + ", batches of " + BATCH;
         env.versusPeers(id + ".throughput", title, "op/s").add(name, cost.perSecond());
         env.versusPeers(id + ".cpu", title, "µs CPU/op").add(name, cost.serverMicros());
         generator.add(name, cost.generatorMicros());
-        env.say("%-10s %s: %,.0f/s, %.2f µs CPU", name, operation, cost.perSecond(), cost.serverMicros());
+        env.printProgress("%-10s %s: %,.0f/s, %.2f µs CPU", name, operation, cost.perSecond(), cost.serverMicros());
     }
 }

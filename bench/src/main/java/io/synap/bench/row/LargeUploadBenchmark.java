@@ -30,13 +30,13 @@ public final class LargeUploadBenchmark {
 
     public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
         run.env().assumeInstalled("gzip");
-        Path log = run.env().newFolder(run.env().ours()).resolve("shop.log");
+        Path log = run.env().newFolder(run.env().synap()).resolve("shop.log");
         long now = System.currentTimeMillis();
         long entries = new LogLineGenerator(1).writeFile(log, run.count(FILE_BYTES), now - LOG_SPAN.toMillis(), now);
         double fileBytes = (double) Files.size(log);
         long gzipBytes = gzipBytes(run, log);
         BenchHttpClient api = run.api();
-        String project = run.project("shop");
+        String project = run.createProject("shop");
 
         CpuStopwatch watch = run.stopwatch();
         long start = System.nanoTime();
@@ -57,7 +57,7 @@ public final class LargeUploadBenchmark {
                 "logs.upload.cpu",
                 "upload, mining and indexing",
                 "µs CPU/record",
-                watch.per(entries).serverMicros());
+                watch.costPerOperation(entries).serverMicros());
 
         start = System.nanoTime();
         long analysed = analyse(run, project, file);
@@ -84,7 +84,7 @@ public final class LargeUploadBenchmark {
                 .path("id")
                 .asText();
         String path = project + "/analyses/" + id;
-        // Its progress can stall for minutes, while it compares what it has read.
+        // Polls the status, because the progress count can stall for minutes during the comparison phase.
         long start = System.nanoTime();
         JsonNode analysis = run.api().get(path);
         while (List.of("queued", "running").contains(analysis.path("status").asText())) {

@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /**
- * Latency against throughput: an open loop at rising rates, up to saturation. The servers take turns at each rate.
- * Confined to the measuring thread.
+ * Measures latency against throughput with an open loop at rising rates, up to saturation. The servers alternate at
+ * each rate. Confined to the measuring thread.
  */
 public record LatencyBenchmark(String id, String title, LoadProtocol loadProtocol, double firstRate)
         implements BenchmarkScenario {
@@ -34,7 +34,10 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
     private static final int WRITE_PERCENT = 20;
     private static final Duration SLICE = Duration.ofMillis(400);
 
-    /** A slice is shorter at high rates, so that its requests fit into the generator's buffers if none is answered. */
+    /**
+     * Shortens a slice at high rates, so that its requests fit into the generator's buffers even if the server never
+     * replies.
+     */
     private static final long SLICE_REQUESTS_MAX = 1_000_000;
 
     private record Percentile(String id, String title, double value) {
@@ -48,7 +51,7 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
 
     /** All rounds of one server at one rate. */
     private record Step(Histogram nanos, List<Double> answeredPerSecond) {
-        double answered() {
+        double medianThroughput() {
             return new BenchSamples(answeredPerSecond).median().orElseThrow();
         }
     }
@@ -62,13 +65,13 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        List<BenchServerProvider> sources = loadProtocol == LoadProtocol.HTTP ? List.of(env.ours()) : env.sources();
+        List<BenchServerProvider> sources = loadProtocol == LoadProtocol.HTTP ? List.of(env.synap()) : env.providers();
         BenchPersistenceMode persistence =
                 loadProtocol == LoadProtocol.STREAMS ? BenchPersistenceMode.EVERYSEC : BenchPersistenceMode.NONE;
         List<Side> sides = env.start(sources, persistence).stream()
                 .map(server -> new Side(server, new TreeMap<>(), new ArrayList<>()))
                 .toList();
-        for (Side side : env.turns(0, sides, Side::name)) {
+        for (Side side : env.inRoundOrder(0, sides, Side::name)) {
             if (loadProtocol != LoadProtocol.STREAMS) {
                 ClosedLoopGenerator.load(side.server().port(), 0, KEY_COUNT, 1);
             }
@@ -76,21 +79,21 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
             var _ = run(side.server(), firstRate * 4, warmUp);
         }
         for (int round = 0; round < env.rounds(); round++) {
-            climb(env, sides);
+            searchMaxRates(env, sides);
         }
-        sides.forEach(side -> env.note("%s: %s", side.name(), limit(side.climbs())));
-        PERCENTILES.forEach(each -> env.curve(curve(each, sides)));
+        sides.forEach(side -> env.note("%s: %s", side.name(), describeBottleneck(side.climbs())));
+        PERCENTILES.forEach(each -> env.addChart(curve(each, sides)));
     }
 
-    private void climb(BenchmarkEnvironment env, List<Side> sides) throws IOException {
+    private void searchMaxRates(BenchmarkEnvironment env, List<Side> sides) throws IOException {
         sides.forEach(side -> side.climbs().add(new MaxRateSearch(firstRate)));
-        List<Side> climbing = sides;
-        for (int turn = 0; !climbing.isEmpty(); turn++) {
-            for (Side side : env.turns(turn, climbing, Side::name)) {
+        List<Side> unfinished = sides;
+        for (int turn = 0; !unfinished.isEmpty(); turn++) {
+            for (Side side : env.inRoundOrder(turn, unfinished, Side::name)) {
                 step(env, side);
             }
-            climbing = sides.stream()
-                    .filter(side -> !side.climbs().getLast().ended())
+            unfinished = sides.stream()
+                    .filter(side -> !side.climbs().getLast().isDone())
                     .toList();
         }
         for (Side side : sides) {
@@ -105,19 +108,19 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
         double rate = rateSearch.rate();
         OpenLoopGenerator.Outcome outcome = run(side.server(), rate, slice(rate));
         Histogram nanos = outcome.latencyNanos();
-        if (rateSearch.doubling()) {
+        if (rateSearch.isDoubling()) {
             Step step = side.steps().computeIfAbsent(rate, _ -> new Step(new Histogram(3), new ArrayList<>()));
             step.nanos().add(nanos);
             step.answeredPerSecond().add(outcome.answeredPerSecond());
         }
         if (rate == firstRate) {
             for (Percentile each : PERCENTILES) {
-                String shown = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
-                env.versusRedis(id + "." + each.id(), shown, "ms").unguarded().add(side.name(), each.millis(nanos));
+                String label = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
+                env.versusRedis(id + "." + each.id(), label, "ms").unguarded().add(side.name(), each.millis(nanos));
             }
         }
         rateSearch.record(outcome);
-        env.say(
+        env.printProgress(
                 "%-6s %,9.0f/s: p50 %.2f ms, p99 %.2f ms; the generator is %.2f ms late",
                 side.name(),
                 rate,
@@ -141,7 +144,7 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
                 slice(rate).dividedBy(4));
         OpenLoopGenerator.Outcome outcome = new OpenLoopGenerator(plan).run(MeasurementWindow.of(duration));
         if (loadProtocol == LoadProtocol.STREAMS) {
-            // Otherwise a faster server would hold more events.
+            // Deletes the streams, because a faster server would otherwise hold more events.
             try (BenchRespClient client = server.connect()) {
                 for (int stream = 0; stream < STREAM_COUNT; stream++) {
                     client.text("DEL", LoadRequestEncoder.streamName(stream));
@@ -151,17 +154,17 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
         return outcome;
     }
 
-    private static String limit(List<MaxRateSearch> climbs) {
+    private static String describeBottleneck(List<MaxRateSearch> climbs) {
         if (climbs.stream().anyMatch(rateSearch -> rateSearch.sustained() == 0)) {
             return "even the first rate was not always sustained; the machine may be busy";
         }
-        long byGenerator = climbs.stream()
+        long generatorLimitedRounds = climbs.stream()
                 .filter(rateSearch -> rateSearch.limit() != MaxRateSearch.Limit.SERVER)
                 .count();
-        return byGenerator == 0
+        return generatorLimitedRounds == 0
                 ? "the server was saturated, while the generator kept its schedule"
                 : "the generator was saturated first in %d of %d rounds, so the server may sustain more"
-                        .formatted(byGenerator, climbs.size());
+                        .formatted(generatorLimitedRounds, climbs.size());
     }
 
     private LineChartData curve(Percentile each, List<Side> sides) {
@@ -169,7 +172,7 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
                 .map(side -> new LineChartData.Line(
                         side.name(),
                         side.steps().values().stream()
-                                .map(step -> new LineChartData.Point(step.answered(), each.millis(step.nanos())))
+                                .map(step -> new LineChartData.Point(step.medianThroughput(), each.millis(step.nanos())))
                                 .toList()))
                 .toList();
         return new LineChartData(

@@ -28,11 +28,11 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         int kills = env.settings().quick() ? QUICK_KILLS : KILLS_PER_ROUND * env.rounds();
-        long half = env.settings().count(SUBSCRIBERS) / 2;
-        BenchServer cluster = env.startOurs(BenchPersistenceMode.EVERYSEC);
+        long groupSize = env.settings().count(SUBSCRIBERS) / 2;
+        BenchServer cluster = env.startSynap(BenchPersistenceMode.EVERYSEC);
         try (FailoverAppender appender = new FailoverAppender(cluster.members(), ROOM);
-                Group first = new Group(env, half);
-                Group second = new Group(env, half)) {
+                Group first = new Group(env, groupSize);
+                Group second = new Group(env, groupSize)) {
             var _ = appender.awaitNext();
             BenchServer leader = moveToFollowers(cluster, first, second, appender);
             for (int kill = 1; kill <= kills; kill++) {
@@ -41,7 +41,7 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
                 leader.restart(env.children(), FailoverClient.TIMEOUT);
                 var _ = KvFailoverClient.SYNAP.awaitWrite(List.of(leader));
                 leader = moveToFollowers(cluster, first, second, appender);
-                env.say("kill %d of %d", kill, kills);
+                env.printProgress("kill %d of %d", kill, kills);
             }
             awaitDelivery(appender.finish(), first, second);
             List<CheckedSubscriber> all = Stream.concat(first.subscribers.stream(), second.subscribers.stream())
@@ -51,7 +51,10 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
         }
     }
 
-    /** Gives each follower one group, and returns the leader. A group that is on a follower keeps its connections. */
+    /**
+     * Connects one subscriber group to each follower, and returns the leader. A group that is already on a follower
+     * keeps its connections.
+     */
     private static BenchServer moveToFollowers(
             BenchServer cluster, Group first, Group second, FailoverAppender appender)
             throws IOException, InterruptedException {
@@ -65,7 +68,7 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
             first.connect(followers.getFirst().httpPort());
             second.connect(followers.getLast().httpPort());
             awaitDelivery(appender.awaitNext(), first, second);
-            if (KvFailoverClient.SYNAP.leads(leader)) {
+            if (KvFailoverClient.SYNAP.isLeader(leader)) {
                 return leader;
             }
         }
@@ -75,7 +78,7 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
     private static void awaitDelivery(int event, Group... groups) throws IOException, InterruptedException {
         for (Group group : groups) {
             BooleanSupplier delivered = () -> group.subscribers.stream()
-                    .allMatch(each -> each.reached(event) || each.failure().isPresent());
+                    .allMatch(each -> each.hasReached(event) || each.failure().isPresent());
             if (!group.loop.orElseThrow().await(delivered, FailoverClient.TIMEOUT)) {
                 throw new MeasurementException("a connected subscriber has not received event " + event);
             }
@@ -86,14 +89,14 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
         if (totals.lost() + totals.repeated() + totals.reordered() > 0) {
             throw new MeasurementException("events did not arrive once and in order: " + totals);
         }
-        env.own(ID + "disconnected", "disconnected", "connections").unguarded().add((double) totals.disconnected());
-        env.own(ID + "deliveries", "checked", "deliveries")
+        env.synapMetric(ID + "disconnected", "disconnected", "connections").unguarded().add((double) totals.disconnected());
+        env.synapMetric(ID + "deliveries", "checked", "deliveries")
                 .higherIsBetter()
                 .unguarded()
                 .add((double) totals.deliveries());
-        env.own(ID + "lost", "lost", "deliveries").add((double) totals.lost());
-        env.own(ID + "repeated", "repeated", "deliveries").add((double) totals.repeated());
-        env.own(ID + "reordered", "reordered", "deliveries").add((double) totals.reordered());
+        env.synapMetric(ID + "lost", "lost", "deliveries").add((double) totals.lost());
+        env.synapMetric(ID + "repeated", "repeated", "deliveries").add((double) totals.repeated());
+        env.synapMetric(ID + "reordered", "reordered", "deliveries").add((double) totals.reordered());
     }
 
     /** The subscribers of one member. */

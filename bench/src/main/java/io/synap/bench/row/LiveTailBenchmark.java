@@ -25,7 +25,7 @@ public final class LiveTailBenchmark {
     private LiveTailBenchmark() {}
 
     public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        String project = run.project("shop");
+        String project = run.createProject("shop");
         int batches = run.count(BATCHES);
         try (BufferedReader events = new BufferedReader(
                 new InputStreamReader(run.api().open(project + "/logs/stream"), StandardCharsets.UTF_8))) {
@@ -45,7 +45,7 @@ public final class LiveTailBenchmark {
         }
     }
 
-    /** One sender keeps the lines in order, so the number of an event tells its batch. */
+    /** Measures one round. A single sender preserves line order, so an event's index identifies its batch. */
     private static Histogram round(ApiBenchmarkContext run, String project, BufferedReader events, int batches)
             throws IOException, InterruptedException {
         Histogram nanos = new Histogram(3);
@@ -56,8 +56,8 @@ public final class LiveTailBenchmark {
                 long now = System.currentTimeMillis();
                 String body = lines.text(BATCH_LINES, now, now);
                 long due = start + batch * INTERVAL.toNanos();
-                for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
-                    LockSupport.parkNanos(left);
+                for (long remainingNanos = due - System.nanoTime(); remainingNanos > 0; remainingNanos = due - System.nanoTime()) {
+                    LockSupport.parkNanos(remainingNanos);
                 }
                 run.api().post(project + "/logs", body);
             }
@@ -75,13 +75,15 @@ public final class LiveTailBenchmark {
         return nanos;
     }
 
-    /** The server sends comments while it has no events, so the timeout of the socket does not end this. */
-    private static void skipTo(String wanted, BufferedReader events) throws IOException {
+    /**
+     * Skips to the expected line. It needs its own deadline, because SSE keep-alive comments prevent a socket timeout.
+     */
+    private static void skipTo(String expectedLine, BufferedReader events) throws IOException {
         long start = System.nanoTime();
-        for (String line = events.readLine(); !wanted.equals(line); line = events.readLine()) {
+        for (String line = events.readLine(); !expectedLine.equals(line); line = events.readLine()) {
             if (line == null
                     || System.nanoTime() - start > Duration.ofMinutes(1).toNanos()) {
-                throw new EOFException("the tail has not sent " + wanted);
+                throw new EOFException("the tail has not sent " + expectedLine);
             }
         }
     }

@@ -26,7 +26,7 @@ public final class LogVolumeBenchmark {
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
 
-    /** A request, and the JSON pointer of something that its answer must have. */
+    /** A request, and the JSON pointer of a value that its response must contain. */
     private record TimedQuery(String id, String title, String request, String pointer) {}
 
     private static final List<TimedQuery> SEARCHES = List.of(
@@ -38,20 +38,20 @@ public final class LogVolumeBenchmark {
             new TimedQuery("histogram", "histogram by level", "/histogram?by=level", "/buckets/0"),
             new TimedQuery("values", "top values of pattern_id", "/values?field=pattern_id", "/values/0"));
 
-    private static final String ALL = "{service_name=~\".+\"}";
+    private static final String ALL_STREAMS_SELECTOR = "{service_name=~\".+\"}";
     private static final String RESULT = "/data/result/0";
 
     private static final List<TimedQuery> QUERIES = List.of(
-            new TimedQuery("filter", "LogQL, line filter", ALL + " |= `connection refused`", RESULT),
+            new TimedQuery("filter", "LogQL, line filter", ALL_STREAMS_SELECTOR + " |= `connection refused`", RESULT),
             new TimedQuery(
                     "count",
                     "LogQL, count by level",
-                    "sum by (detected_level) (count_over_time(" + ALL + "[5m]))",
+                    "sum by (detected_level) (count_over_time(" + ALL_STREAMS_SELECTOR + "[5m]))",
                     RESULT),
             new TimedQuery(
                     "quantile",
                     "LogQL, quantile of a parsed value",
-                    "quantile_over_time(0.99, " + ALL + " |= `slow query` | pattern `<_> took <took> ms<_>`"
+                    "quantile_over_time(0.99, " + ALL_STREAMS_SELECTOR + " |= `slow query` | pattern `<_> took <took> ms<_>`"
                             + " | unwrap took [5m]) by (service_name)",
                     RESULT));
 
@@ -63,14 +63,14 @@ public final class LogVolumeBenchmark {
 
     private LogVolumeBenchmark(ApiBenchmarkContext run) throws IOException {
         this.run = run;
-        project = run.project("shop");
+        project = run.createProject("shop");
     }
 
     public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
         LogVolumeBenchmark row = new LogVolumeBenchmark(run);
         row.ingest();
         run.await("searchable records", row.lines, row::searchableRecords);
-        row.sizes();
+        row.measureStorage();
         row.search();
         row.query();
         row.export("csv", "CSV", "csv?from=0");
@@ -79,7 +79,7 @@ public final class LogVolumeBenchmark {
         row.exportHeap();
     }
 
-    /** The lines are divided among the rounds and a first one, in which Java still compiles the server's code. */
+    /** Ingests the lines in equal parts: one for JIT warm-up, and one per round. */
     private void ingest() throws IOException, InterruptedException {
         int parts = run.rounds() + 1;
         int requests = (int) Math.max(1, run.env().settings().keys() / parts / REQUEST_LINES);
@@ -97,9 +97,9 @@ public final class LogVolumeBenchmark {
             CpuStopwatch watch = run.stopwatch();
             run.inParallel(requests, number -> run.api().post(project + "/logs", bodies.get(number)));
             run.await("committed lines", lines, () -> stat("/lines"));
-            double rate = watch.per(count).perSecond();
+            double rate = watch.costPerOperation(count).perSecond();
             run.await("indexed records", lines, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
-            double cpu = watch.per(count).serverMicros();
+            double cpu = watch.costPerOperation(count).serverMicros();
             if (part == 0) {
                 run.add("logs.ingest.first", "ingest until committed, just after the start", "lines/s", rate);
             } else {
@@ -120,8 +120,11 @@ public final class LogVolumeBenchmark {
         return run.api().get(project + "/streaming/stats").at(pointer).asLong();
     }
 
-    /** A snapshot and the sealed records are all that is kept. The log of operations is left out, because its segments have a fixed size. */
-    private void sizes() throws IOException {
+    /**
+     * Records the storage per line. Disk usage counts the snapshot, the sealed records and the index. The write-ahead
+     * log is excluded, because its segments have a fixed size.
+     */
+    private void measureStorage() throws IOException {
         BenchRespClient.run(run.server().port(), "SAVE");
         double index = run.server().metric("synap_logs_index_bytes");
         double disk = index + newestSnapshotBytes() + stat("/records/sealed_bytes");
@@ -145,7 +148,7 @@ public final class LogVolumeBenchmark {
         for (TimedQuery search : SEARCHES) {
             String id = "logs.search." + search.id();
             String path = project + "/search" + search.request();
-            run.timeGet(id + ".all", search.title() + ofAll(), path, search.pointer());
+            run.timeGet(id + ".all", search.title() + lineCountSuffix(), path, search.pointer());
             run.timeGet(
                     id + ".hour",
                     search.title() + ", last hour",
@@ -154,19 +157,22 @@ public final class LogVolumeBenchmark {
         }
     }
 
-    private String ofAll() {
+    private String lineCountSuffix() {
         return String.format(Locale.ROOT, ", %,d lines", lines);
     }
 
     private void query() throws IOException, InterruptedException {
         for (TimedQuery query : QUERIES) {
             String path = "%s/loki/api/v1/query_range?step=300&start=%d000000&end=%d000000&query=%s"
-                    .formatted(project, endMillis - HOUR_MILLIS, endMillis, BenchHttpClient.encoded(query.request()));
+                    .formatted(project, endMillis - HOUR_MILLIS, endMillis, BenchHttpClient.urlEncode(query.request()));
             run.timeGet("logs.logql." + query.id(), query.title() + ", last hour", path, query.pointer());
         }
     }
 
-    /** An export of its own, because the collections take time. The client stops reading in its middle. */
+    /**
+     * Measures the live heap while an export is paused halfway. It uses a separate export, because the forced GCs would
+     * distort the timings.
+     */
     private void exportHeap() throws IOException, InterruptedException {
         double before = liveBytes();
         try (InputStream body = run.api().open(project + "/export/csv?from=0")) {
@@ -193,7 +199,7 @@ public final class LogVolumeBenchmark {
                     }
                 }
             }
-            OperationCost cost = watch.per(rows);
+            OperationCost cost = watch.costPerOperation(rows);
             double megabytesPerSecond = cost.perSecond() * bytes / rows / 1e6;
             ApiBenchmarkContext.require(
                     rows >= (request.endsWith("from=0") ? lines : lines / 25), request + " has " + rows + " rows");

@@ -4,15 +4,18 @@ import io.synap.bench.load.OpenLoopGenerator;
 import java.time.Duration;
 
 /**
- * Finds the highest rate that a server sustains. The rate doubles until it is not sustained; then the range between the
- * last two rates is halved three times, which leaves an error of 9 %. Confined to the measuring thread.
+ * Finds the highest request rate that a server sustains. The rate doubles until the server falls behind; then the last
+ * interval is bisected three times, which leaves an error of 9 %. Confined to the measuring thread.
  */
 final class MaxRateSearch {
-    /** A backlog that grows delays most requests. A single pause does not, so this is a limit for the median. */
+    /**
+     * The highest median latency at which a rate counts as sustained. A growing backlog raises the median, but a single
+     * pause does not.
+     */
     static final Duration MEDIAN_MAX = Duration.ofMillis(5);
 
     private static final int DOUBLINGS_MAX = 10;
-    private static final int HALVINGS = 3;
+    private static final int BISECTIONS = 3;
 
     /** The limiting side, if any. */
     enum Limit {
@@ -23,9 +26,9 @@ final class MaxRateSearch {
 
     private double rate;
     private double sustained;
-    private double failed;
+    private double lowestFailedRate;
     private int doublings;
-    private int halvings;
+    private int bisections;
     private Limit limit = Limit.NONE;
 
     MaxRateSearch(double firstRate) {
@@ -37,31 +40,31 @@ final class MaxRateSearch {
         return rate;
     }
 
-    /** Whether that rate is one of the doubled ones, which are the same for all servers and rounds. */
-    boolean doubling() {
+    /** Whether the search is in its doubling phase, whose rates are the same for all servers and rounds. */
+    boolean isDoubling() {
         return limit == Limit.NONE;
     }
 
-    boolean ended() {
-        return doubling() ? doublings > DOUBLINGS_MAX : sustained == 0 || halvings == HALVINGS;
+    boolean isDone() {
+        return isDoubling() ? doublings > DOUBLINGS_MAX : sustained == 0 || bisections == BISECTIONS;
     }
 
     void record(OpenLoopGenerator.Outcome outcome) {
-        if (doubling()) {
+        if (isDoubling()) {
             doublings++;
         } else {
-            halvings++;
+            bisections++;
         }
         long median = outcome.latencyNanos().getValueAtPercentile(50);
         if (median <= MEDIAN_MAX.toNanos()) {
             sustained = rate;
         } else {
-            failed = rate;
-            // A request that is sent late by some time finds a turn of the generator that is as long, and is read late
-            // too.
+            lowestFailedRate = rate;
+            // A lagging generator delays both sending and reading, so it is the bottleneck once its lag exceeds a
+            // quarter of the latency.
             limit = outcome.latenessNanos().getValueAtPercentile(50) > median / 4 ? Limit.GENERATOR : Limit.SERVER;
         }
-        rate = doubling() ? rate * 2 : Math.sqrt(sustained * failed);
+        rate = isDoubling() ? rate * 2 : Math.sqrt(sustained * lowestFailedRate);
     }
 
     /** The highest rate that was sustained; 0 if none was. */
@@ -69,7 +72,7 @@ final class MaxRateSearch {
         return sustained;
     }
 
-    /** The cause at the lowest rate that was not sustained. */
+    /** The bottleneck at the lowest rate that was not sustained. */
     Limit limit() {
         return limit;
     }

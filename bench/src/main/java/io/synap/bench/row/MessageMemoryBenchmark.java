@@ -19,26 +19,26 @@ public record MessageMemoryBenchmark(String suite, String item, List<BenchmarkTa
      * The other servers store only a fifth, because they are measured for information only, and the slowest takes a
      * minute for a million.
      */
-    private static final long PEER_SHARE = 5;
+    private static final long PEER_COUNT_DIVISOR = 5;
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        long ours = env.settings().keys();
-        long theirs = ours / PEER_SHARE;
-        String title = String.format(Locale.ROOT, "%,d %s", ours, item);
-        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
-            double each = bytesEach(env, target, target.equals(targets.getFirst()) ? ours : theirs);
-            env.own(suite + ".memory.bytes", title, "B each").add(target.name(), each);
+        long synapCount = env.settings().keys();
+        long peerCount = synapCount / PEER_COUNT_DIVISOR;
+        String title = String.format(Locale.ROOT, "%,d %s", synapCount, item);
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
+            double bytesPerItem = measureBytesPerItem(env, target, target.equals(targets.getFirst()) ? synapCount : peerCount);
+            env.synapMetric(suite + ".memory.bytes", title, "B each").add(target.name(), bytesPerItem);
             if (targets.size() > 1) {
                 env.versusPeers(suite + ".memory.each", "memory of " + item, "B each")
-                        .add(target.name(), each);
+                        .add(target.name(), bytesPerItem);
             }
             env.stopAll();
         }
-        env.note("the other servers have %,d %s", theirs, item);
+        env.note("the other servers have %,d %s", peerCount, item);
     }
 
-    private static double bytesEach(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, long count)
+    private static double measureBytesPerItem(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, long count)
             throws IOException, InterruptedException {
         env.startTargets(List.of(target), BenchPersistenceMode.EVERYSEC);
         BenchServer server = env.server(target);
@@ -46,9 +46,9 @@ public record MessageMemoryBenchmark(String suite, String item, List<BenchmarkTa
                 new BrokerDestination(target.client(), server.port(), "memory-" + target.id()).create();
         long emptyKib = server.residentKib();
         destination.fill(count, BrokerDestination.FILL_BATCH);
-        destination.requireHeld(count);
-        double each = (server.residentKib() - emptyKib) * BYTES_PER_KIB / count;
-        env.say("%-16s %.1f B for each of %,d; %,d KiB empty", target.name(), each, count, emptyKib);
-        return each;
+        destination.awaitMessageCount(count);
+        double bytesPerItem = (server.residentKib() - emptyKib) * BYTES_PER_KIB / count;
+        env.printProgress("%-16s %.1f B for each of %,d; %,d KiB empty", target.name(), bytesPerItem, count, emptyKib);
+        return bytesPerItem;
     }
 }

@@ -11,17 +11,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
 
-/** The command {@code synap logs mine} on a file, with the start of its JVM. Confined to the measuring thread. */
+/**
+ * Measures the throughput of {@code synap logs mine} on a file, including JVM startup. Confined to the measuring
+ * thread.
+ */
 public final class PatternMiningBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         Path home = SynapHome.find().orElseThrow(() -> new IOException("the synap launcher was not found"));
-        Path folder = env.newFolder(env.ours());
+        Path folder = env.newFolder(env.synap());
         int lines = (int) env.settings().count(500_000);
         long now = System.currentTimeMillis();
         Path log = Files.writeString(folder.resolve("app.log"), new LogLineGenerator(1).text(lines, now - lines, now));
         Path csv = folder.resolve("patterns.csv");
-        BenchSampleCollector metric = env.own("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
+        BenchSampleCollector metric = env.synapMetric("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
         for (int round = 0; round < env.rounds(); round++) {
             long start = System.nanoTime();
             var _ = env.children()

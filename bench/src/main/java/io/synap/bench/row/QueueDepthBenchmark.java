@@ -21,8 +21,8 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Compares a queue with many messages to one with few: publishing, receiving, recovery. It measures only Synap.
- * Confined to the measuring thread.
+ * Compares publishing, receiving and recovery time of a deep and a shallow queue. It measures only Synap. Confined to
+ * the measuring thread.
  */
 public final class QueueDepthBenchmark implements BenchmarkScenario {
     private static final String DEEP = "deep";
@@ -30,13 +30,11 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
     private static final long SHALLOW_MESSAGES = 5_000;
     private static final int CONNECTIONS = 4;
     private static final int BATCH = 32;
-    /**
-     * The messages that a turn publishes and consumes: enough to make thread startup negligible.
-     */
-    private static final long TURN_MESSAGES = 16_384;
+    /** The messages published and consumed per cycle: enough to make thread startup negligible. */
+    private static final long CYCLE_MESSAGES = 16_384;
 
-    private static final double MILLI = 1e6;
-    /** Two starts always differ by tens of milliseconds; below this value their ratio would be random. */
+    private static final double NANOS_PER_MILLI = 1e6;
+    /** Startup times vary by tens of milliseconds, so the growth ratio is reported only above this difference. */
     private static final double GROWTH_MILLIS_MIN = 300;
 
     private record Rates(double publish, double take, double cpuMicros) {}
@@ -47,37 +45,37 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         long messages = env.settings().keys();
-        Path folder = env.newFolder(env.ours());
+        Path folder = env.newFolder(env.synap());
         // The restarts of a growing queue: with half of the messages, then with all.
-        double shallow = recovery(env, folder, SHALLOW, 0, SHALLOW_MESSAGES);
-        double half = recovery(env, folder, DEEP, 0, messages / 2);
-        double whole = recovery(env, folder, DEEP, messages / 2, messages);
-        rates(env, folder);
+        double shallow = measureRecovery(env, folder, SHALLOW, 0, SHALLOW_MESSAGES);
+        double halfDepthMillis = measureRecovery(env, folder, DEEP, 0, messages / 2);
+        double fullDepthMillis = measureRecovery(env, folder, DEEP, messages / 2, messages);
+        measureRates(env, folder);
 
         String deep = String.format(Locale.ROOT, ", %,d deep", messages);
         compare(env, "publish", "publish" + deep, "msg/s", Rates::publish).higherIsBetter();
         compare(env, "take", "receive, ack" + deep, "msg/s", Rates::take).higherIsBetter();
         compare(env, "cpu", "publish, receive, ack" + deep, "µs CPU/msg", Rates::cpuMicros);
-        env.own("queue.depth.restart.shallow", "restart, shallow", "ms").add(shallow);
-        env.own("queue.depth.restart.deep", "restart" + deep, "ms").add(whole);
-        env.own("queue.depth.restart.each", "restart" + deep, "µs/msg").add(whole * 1e3 / messages);
-        if (half - shallow >= GROWTH_MILLIS_MIN) {
-            env.own("queue.depth.restart.growth", "restart, second half of the messages / first half", "×")
+        env.synapMetric("queue.depth.restart.shallow", "restart, shallow", "ms").add(shallow);
+        env.synapMetric("queue.depth.restart.deep", "restart" + deep, "ms").add(fullDepthMillis);
+        env.synapMetric("queue.depth.restart.each", "restart" + deep, "µs/msg").add(fullDepthMillis * 1e3 / messages);
+        if (halfDepthMillis - shallow >= GROWTH_MILLIS_MIN) {
+            env.synapMetric("queue.depth.restart.growth", "restart, second half of the messages / first half", "×")
                     .unguarded()
-                    .add((whole - half) / (half - shallow));
+                    .add((fullDepthMillis - halfDepthMillis) / (halfDepthMillis - shallow));
         }
         env.note(
                 "deep: %,d messages, shallow: %,d; turns of %,d messages in batches of %d",
-                messages, SHALLOW_MESSAGES, TURN_MESSAGES, BATCH);
+                messages, SHALLOW_MESSAGES, CYCLE_MESSAGES, BATCH);
     }
 
     /** Adds the metric of the deep queue and its ratio to the shallow one; returns the ratio. */
     private BenchSampleCollector compare(
             BenchmarkEnvironment env, String id, String title, String unit, ToDoubleFunction<Rates> value) {
-        BenchSampleCollector metric = env.own("queue.depth." + id + ".deep", title, unit);
+        BenchSampleCollector metric = env.synapMetric("queue.depth." + id + ".deep", title, unit);
         deepRounds.forEach(each -> metric.add(value.applyAsDouble(each)));
         shallowRounds.forEach(each -> metric.add(SHALLOW, value.applyAsDouble(each)));
-        BenchSampleCollector ratio = env.own("queue.depth." + id + ".ratio", title + " / shallow", "×");
+        BenchSampleCollector ratio = env.synapMetric("queue.depth." + id + ".ratio", title + " / shallow", "×");
         ratio.add(metric.median(SynapLauncher.NAME) / metric.median(SHALLOW));
         return ratio;
     }
@@ -87,7 +85,7 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
     }
 
     /** Adds messages, stops the server, and returns the milliseconds of the next start, as the median of the rounds. */
-    private double recovery(BenchmarkEnvironment env, Path folder, String queue, long from, long to)
+    private double measureRecovery(BenchmarkEnvironment env, Path folder, String queue, long from, long to)
             throws IOException, InterruptedException {
         try (BenchServer server = launch(env, folder)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
@@ -99,63 +97,63 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
             destination.fill(beforeSnapshot - from, BrokerDestination.FILL_BATCH);
             BenchmarkSnapshotTrigger.take(server);
             destination.fill(to - beforeSnapshot, BrokerDestination.FILL_BATCH);
-            destination.requireHeld(to);
+            destination.awaitMessageCount(to);
             server.stopCleanly();
         }
-        StartupTimeProbe.Probe question = new StartupTimeProbe.Probe(List.of("QLEN", queue), Long.toString(to));
+        StartupTimeProbe.Probe probe = new StartupTimeProbe.Probe(List.of("QLEN", queue), Long.toString(to));
         List<Double> restarts = new ArrayList<>();
         for (int round = 0; round < env.rounds(); round++) {
             try (BenchServer server = launch(env, folder)) {
-                long answered = StartupTimeProbe.await(server, question, BenchmarkEnvironment.READY_TIMEOUT);
-                restarts.add((answered - server.startedNanos()) / MILLI);
+                long firstReplyNanos = StartupTimeProbe.await(server, probe, BenchmarkEnvironment.READY_TIMEOUT);
+                restarts.add((firstReplyNanos - server.startedNanos()) / NANOS_PER_MILLI);
                 server.stopCleanly();
             }
         }
         double millis = new BenchSamples(restarts).median().orElseThrow();
-        env.say("restarted with %,d messages in %,.0f ms", to, millis);
+        env.printProgress("restarted with %,d messages in %,.0f ms", to, millis);
         return millis;
     }
 
     private BenchServer launch(BenchmarkEnvironment env, Path folder) throws IOException, InterruptedException {
-        return env.launch(env.ours(), ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder));
+        return env.launch(env.synap(), ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder));
     }
 
-    /** Measures both queues on one server, in turns. */
-    private void rates(BenchmarkEnvironment env, Path folder) throws IOException, InterruptedException {
+    /** Measures both queues alternately on one server. */
+    private void measureRates(BenchmarkEnvironment env, Path folder) throws IOException, InterruptedException {
         try (BenchServer server = launch(env, folder)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
             try (ConnectionPool deep = queue(server, DEEP).connect(CONNECTIONS, CONNECTIONS, BATCH);
                     ConnectionPool shallow = queue(server, SHALLOW).connect(CONNECTIONS, CONNECTIONS, BATCH)) {
-                turns(env, server, shallow, "warm");
-                turns(env, server, deep, "warm");
+                runCycles(env, server, shallow, "warm");
+                runCycles(env, server, deep, "warm");
                 for (int round = 0; round < env.rounds(); round++) {
-                    shallowRounds.add(turns(env, server, shallow, SHALLOW));
-                    deepRounds.add(turns(env, server, deep, DEEP));
+                    shallowRounds.add(runCycles(env, server, shallow, SHALLOW));
+                    deepRounds.add(runCycles(env, server, deep, DEEP));
                 }
             }
-            queue(server, DEEP).requireHeld(env.settings().keys());
-            queue(server, SHALLOW).requireHeld(SHALLOW_MESSAGES);
+            queue(server, DEEP).awaitMessageCount(env.settings().keys());
+            queue(server, SHALLOW).awaitMessageCount(SHALLOW_MESSAGES);
             server.stopCleanly();
         }
     }
 
-    private Rates turns(BenchmarkEnvironment env, BenchServer server, ConnectionPool connectionPool, String which)
+    private Rates runCycles(BenchmarkEnvironment env, BenchServer server, ConnectionPool connectionPool, String label)
             throws IOException, InterruptedException {
         long publishNanos = 0;
-        long takeNanos = 0;
+        long consumeNanos = 0;
         long messages = 0;
         long cpuBefore = server.cpuMicros();
         long end = System.nanoTime() + env.settings().steady().toNanos();
         while (System.nanoTime() - end < 0) {
-            publishNanos += connectionPool.publish(TURN_MESSAGES);
-            takeNanos += connectionPool.take(TURN_MESSAGES);
-            messages += TURN_MESSAGES;
+            publishNanos += connectionPool.publish(CYCLE_MESSAGES);
+            consumeNanos += connectionPool.consume(CYCLE_MESSAGES);
+            messages += CYCLE_MESSAGES;
         }
         double cpu = (double) (server.cpuMicros() - cpuBefore) / messages;
-        Rates rates = new Rates(messages * 1e9 / publishNanos, messages * 1e9 / takeNanos, cpu);
-        env.say(
+        Rates rates = new Rates(messages * 1e9 / publishNanos, messages * 1e9 / consumeNanos, cpu);
+        env.printProgress(
                 "%-8s publish %,.0f msg/s, receive and ack %,.0f msg/s, %.2f µs CPU/msg",
-                which, rates.publish(), rates.take(), cpu);
+                label, rates.publish(), rates.take(), cpu);
         return rates;
     }
 }

@@ -35,11 +35,11 @@ public final class QueueDrainBenchmarks {
             return new QueueDrainLoad(plan, messages).run(server::cpuMicros);
         };
         measure(benchmarkEnvironment, messages, drain, cost -> {
-            benchmarkEnvironment.own("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
+            benchmarkEnvironment.synapMetric("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
                     .add(cost.perSecond());
-            benchmarkEnvironment.own("client.worker.client", "worker", "µs client CPU/msg").add(cost.generatorMicros());
-            benchmarkEnvironment.own("client.worker.server", "worker", "µs server CPU/msg").add(cost.serverMicros());
-            benchmarkEnvironment.say(
+            benchmarkEnvironment.synapMetric("client.worker.client", "worker", "µs client CPU/msg").add(cost.generatorMicros());
+            benchmarkEnvironment.synapMetric("client.worker.server", "worker", "µs server CPU/msg").add(cost.serverMicros());
+            benchmarkEnvironment.printProgress(
                     "%,.0f msg/s, CPU of the client %.2f µs, of the server %.2f µs",
                     cost.perSecond(), cost.generatorMicros(), cost.serverMicros());
         });
@@ -54,13 +54,13 @@ public final class QueueDrainBenchmarks {
         Drain drain = server -> {
             WebSocketQueueLoad.Plan plan =
                     new WebSocketQueueLoad.Plan(server.httpPort(), "/ws", QUEUE, BATCH, SOCKET_PREFETCH);
-            return new WebSocketQueueLoad(plan).take(messages, server::cpuMicros);
+            return new WebSocketQueueLoad(plan).consume(messages, server::cpuMicros);
         };
         measure(benchmarkEnvironment, messages, drain, cost -> {
-            benchmarkEnvironment.own("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
-            benchmarkEnvironment.own("ws.queue.cpu", "receive, ack", "µs CPU/msg").add(cost.serverMicros());
+            benchmarkEnvironment.synapMetric("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
+            benchmarkEnvironment.synapMetric("ws.queue.cpu", "receive, ack", "µs CPU/msg").add(cost.serverMicros());
             generatorMicros.accept(cost.generatorMicros());
-            benchmarkEnvironment.say(
+            benchmarkEnvironment.printProgress(
                     "%,.0f msg/s, %.2f µs CPU; generator %.2f µs CPU",
                     cost.perSecond(), cost.serverMicros(), cost.generatorMicros());
         });
@@ -69,17 +69,17 @@ public final class QueueDrainBenchmarks {
                 messages, BATCH, SOCKET_PREFETCH, generatorMicros.getMin());
     }
 
-    private static void measure(BenchmarkEnvironment benchmarkEnvironment, long messages, Drain drain, Consumer<OperationCost> keep)
+    private static void measure(BenchmarkEnvironment benchmarkEnvironment, long messages, Drain drain, Consumer<OperationCost> recorder)
             throws IOException, InterruptedException {
-        BenchServer server = benchmarkEnvironment.startOurs(BenchPersistenceMode.EVERYSEC);
+        BenchServer server = benchmarkEnvironment.startSynap(BenchPersistenceMode.EVERYSEC);
         BrokerDestination queue = new BrokerDestination(new SynapQueueBenchClient(), server.port(), QUEUE).create();
-        benchmarkEnvironment.say("warming");
+        benchmarkEnvironment.printProgress("warming");
         for (int round = -1; round < benchmarkEnvironment.rounds(); round++) {
             queue.fill(messages, BrokerDestination.FILL_BATCH);
             OperationCost cost = drain.run(server);
-            queue.requireHeld(0);
+            queue.awaitMessageCount(0);
             if (round >= 0) {
-                keep.accept(cost);
+                recorder.accept(cost);
             }
         }
     }

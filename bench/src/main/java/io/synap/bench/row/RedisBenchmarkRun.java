@@ -12,12 +12,12 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * One run of redis-benchmark against one server. Immutable.
  *
- * @param cpuMicros the server's CPU time for each operation, including what it does afterwards
- * @param generatorLoad the share of a core that redis-benchmark has used; it has a single thread
+ * @param cpuMicros the server's CPU time per operation, including background work after the run
+ * @param generatorLoad the fraction of a core used by redis-benchmark, which is single-threaded
  */
 record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoad) {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
-    /** A tenth of a core during one look. */
+    /** The idle threshold: a tenth of a core over one poll interval. */
     private static final long IDLE_MICROS = 3_000;
 
     private static final int POLLS_MAX = 100;
@@ -42,14 +42,17 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
         return new RedisBenchmarkRun(perSecond, cpuMicros, generatorLoad);
     }
 
-    /** Work that the load has left, such as rewriting a log, must not run during the turn of the next server. */
+    /**
+     * Returns the server's CPU time once it is idle, so that background work such as an AOF rewrite does not overlap
+     * the next server's run.
+     */
     private static long cpuWhenIdle(BenchServer server) throws IOException {
         long now = server.cpuMicros();
-        for (int look = 0; look < POLLS_MAX; look++) {
+        for (int poll = 0; poll < POLLS_MAX; poll++) {
             long before = now;
             LockSupport.parkNanos(POLL_NANOS);
             now = server.cpuMicros();
-            if (now - before < IDLE_MICROS && !server.forked()) {
+            if (now - before < IDLE_MICROS && !server.hasChildProcess()) {
                 break;
             }
         }
@@ -57,14 +60,14 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
     }
 
     /** Adds the samples {@code id.throughput} and {@code id.cpu}, and prints them. */
-    void keep(BenchmarkEnvironment env, BenchServer server, String id, String title) {
+    void recordSamples(BenchmarkEnvironment env, BenchServer server, String id, String title) {
         env.versusRedis(id + ".throughput", title, "op/s").add(server.name(), perSecond);
         env.versusRedis(id + ".cpu", title, "µs CPU/op").add(server.name(), cpuMicros);
         if (generatorLoad > GENERATOR_LOAD_MAX) {
             env.note("redis-benchmark used over 90 %% of a core in some rounds, so compare the servers by their CPU"
                     + " time.");
         }
-        env.say(
+        env.printProgress(
                 "%-6s %s: %,.0f/s, %.3f µs CPU; generator %.0f %%",
                 server.name(), id, perSecond, cpuMicros, 100 * generatorLoad);
     }

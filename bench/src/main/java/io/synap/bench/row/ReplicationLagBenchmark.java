@@ -27,11 +27,11 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
+        for (BenchServerProvider serverProvider : env.providersInRoundOrder(0)) {
             BenchServer primary = ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
             try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
-                replica.awaitCopy();
+                replica.awaitFullSync();
                 // This warms up both servers.
                 var _ = round(env, primary, replica.server());
                 for (int round = 0; round < env.rounds(); round++) {
@@ -42,7 +42,7 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
                                 .add(serverProvider.name(), lag.getValueAtPercentile(percentile) / 1e6);
                     }
                 }
-                replica.awaitSameAs(primary);
+                replica.awaitCaughtUp(primary);
             }
             env.stopAll();
         }
@@ -74,7 +74,7 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
                     }
                     LockSupport.parkNanos(POLL_NANOS);
                 }
-                // A long lag also counts for the probes that it has delayed.
+                // Corrects for coordinated omission: a long lag also counts for the probes that it delayed.
                 lag.recordValueWithExpectedInterval(System.nanoTime() - written, PROBE_NANOS);
                 LockSupport.parkNanos(PROBE_NANOS);
             }

@@ -10,29 +10,29 @@ import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.util.List;
 
-/** The cost of one replica for its primary. Confined to the measuring thread. */
+/** Measures the throughput and CPU overhead of one replica on its primary. Confined to the measuring thread. */
 public final class ReplicationOverheadBenchmark implements BenchmarkScenario {
     private record Work(int pipeline, long count) {}
 
-    private static final List<Work> WORKS = List.of(new Work(1, 100_000), new Work(16, 1_000_000));
+    private static final List<Work> WORKLOADS = List.of(new Work(1, 100_000), new Work(16, 1_000_000));
     private static final int WARM_ROUNDS = 3;
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
-        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
-            List<BenchServer> both = ReplicaUnderTest.start(env, List.of(serverProvider, serverProvider));
-            BenchServer primary = both.getLast();
+        for (BenchServerProvider serverProvider : env.providersInRoundOrder(0)) {
+            List<BenchServer> servers = ReplicaUnderTest.start(env, List.of(serverProvider, serverProvider));
+            BenchServer primary = servers.getLast();
             try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
-                replica.awaitCopy();
-                for (int round = serverProvider.equals(env.ours()) ? -WARM_ROUNDS : -1; round < env.rounds(); round++) {
-                    for (Work work : WORKS) {
-                        OperationCost without = run(env, both.getFirst(), work);
-                        OperationCost with = run(env, primary, work);
-                        replica.awaitSameAs(primary);
+                replica.awaitFullSync();
+                for (int round = serverProvider.equals(env.synap()) ? -WARM_ROUNDS : -1; round < env.rounds(); round++) {
+                    for (Work work : WORKLOADS) {
+                        OperationCost standalone = run(env, servers.getFirst(), work);
+                        OperationCost replicated = run(env, primary, work);
+                        replica.awaitCaughtUp(primary);
                         if (round >= 0) {
-                            keep(env, serverProvider.name(), work, without, with);
+                            recordOverhead(env, serverProvider.name(), work, standalone, replicated);
                         }
                     }
                 }
@@ -47,16 +47,16 @@ public final class ReplicationOverheadBenchmark implements BenchmarkScenario {
         return env.redisBenchmark().cost(server.port(), "SET", work.pipeline(), count, server::cpuMicros);
     }
 
-    private static void keep(
-            BenchmarkEnvironment env, String server, Work work, OperationCost without, OperationCost with) {
+    private static void recordOverhead(
+            BenchmarkEnvironment env, String server, Work work, OperationCost standalone, OperationCost replicated) {
         String id = "replica.cost.p" + work.pipeline();
         String title = "SET, pipeline " + work.pipeline();
-        env.versusRedis(id + ".throughput", title + ", with a replica", "op/s").add(server, with.perSecond());
+        env.versusRedis(id + ".throughput", title + ", with a replica", "op/s").add(server, replicated.perSecond());
         env.versusRedis(id + ".kept", title + ", with / without", "×")
                 .unguarded()
                 .higherIsBetter()
-                .add(server, with.perSecond() / without.perSecond());
-        env.versusRedis(id + ".cpu", title + ", with a replica", "µs CPU/op").add(server, with.serverMicros());
-        env.versusRedis(id + ".cpu-alone", title + ", without", "µs CPU/op").add(server, without.serverMicros());
+                .add(server, replicated.perSecond() / standalone.perSecond());
+        env.versusRedis(id + ".cpu", title + ", with a replica", "µs CPU/op").add(server, replicated.serverMicros());
+        env.versusRedis(id + ".cpu-alone", title + ", without", "µs CPU/op").add(server, standalone.serverMicros());
     }
 }

@@ -20,29 +20,29 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The time from starting the process to the first correct answer, for an empty server and for one with many keys. Synap
- * loads a snapshot and a log, Redis its dump. Confined to the measuring thread.
+ * Measures the time from process start to the first correct reply, for an empty server and for one with many keys.
+ * Synap loads a snapshot and its write-ahead log, Redis its RDB file. Confined to the measuring thread.
  */
 public final class RestartBenchmark implements BenchmarkScenario {
     private static final int LOAD_CONNECTIONS = 4;
-    private static final double MILLI = 1e6;
+    private static final double NANOS_PER_MILLI = 1e6;
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeStartable();
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchServerProvider serverProvider : env.sourceTurns(round)) {
+            for (BenchServerProvider serverProvider : env.providersInRoundOrder(round)) {
                 startEmpty(env, serverProvider);
             }
         }
         List<Path> folders = new ArrayList<>();
-        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
+        for (BenchServerProvider serverProvider : env.providersInRoundOrder(0)) {
             folders.add(env.newFolder(serverProvider));
             fill(env, env.launch(serverProvider, options(serverProvider, folders.getLast())));
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchServerProvider serverProvider : env.sourceTurns(round)) {
-                restart(env, serverProvider, folders.get(env.sources().indexOf(serverProvider)));
+            for (BenchServerProvider serverProvider : env.providersInRoundOrder(round)) {
+                restart(env, serverProvider, folders.get(env.providers().indexOf(serverProvider)));
             }
         }
     }
@@ -60,9 +60,9 @@ public final class RestartBenchmark implements BenchmarkScenario {
             throws IOException, InterruptedException {
         Path folder = env.newFolder(serverProvider);
         try (BenchServer server = env.launch(serverProvider, options(serverProvider, folder))) {
-            long answered = StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
+            long firstReplyNanos = StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
             env.versusRedis("restart.empty", "cold start to first reply", "ms")
-                    .add(server.name(), (answered - server.startedNanos()) / MILLI);
+                    .add(server.name(), (firstReplyNanos - server.startedNanos()) / NANOS_PER_MILLI);
         }
         env.children().delete(folder);
     }
@@ -82,21 +82,21 @@ public final class RestartBenchmark implements BenchmarkScenario {
             BenchmarkSanityChecks.requireLoaded(server, keys);
             server.stopCleanly();
         }
-        env.say("%s filled", server.name());
+        env.printProgress("%s filled", server.name());
     }
 
     private static void restart(BenchmarkEnvironment env, BenchServerProvider serverProvider, Path folder)
             throws IOException, InterruptedException {
         long last = env.settings().keys() - 1;
-        StartupTimeProbe.Probe question =
+        StartupTimeProbe.Probe probe =
                 StartupTimeProbe.Probe.get(LoadRequestEncoder.keyName(last), new LoadRequestEncoder().valueOf(last));
         try (BenchServer server = env.launch(serverProvider, options(serverProvider, folder))) {
-            long answered = StartupTimeProbe.await(server, question, BenchmarkEnvironment.READY_TIMEOUT);
-            double millis = (answered - server.startedNanos()) / MILLI;
+            long firstReplyNanos = StartupTimeProbe.await(server, probe, BenchmarkEnvironment.READY_TIMEOUT);
+            double millis = (firstReplyNanos - server.startedNanos()) / NANOS_PER_MILLI;
             BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
             String title = String.format(Locale.ROOT, "restart to first GET, %,d keys", last + 1);
             env.versusRedis("restart.loaded", title, "ms").add(server.name(), millis);
-            env.say("%-5s restarted in %,.0f ms", server.name(), millis);
+            env.printProgress("%-5s restarted in %,.0f ms", server.name(), millis);
             server.stopCleanly();
         }
     }

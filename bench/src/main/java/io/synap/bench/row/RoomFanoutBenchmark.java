@@ -11,30 +11,30 @@ import java.io.IOException;
 import java.time.Duration;
 import org.HdrHistogram.Histogram;
 
-/** The time until an event reaches a thousand WebSockets that follow its room. Confined to the measuring thread. */
+/** Measures the delivery latency of room events to 1,000 WebSocket subscribers. Confined to the measuring thread. */
 public final class RoomFanoutBenchmark implements BenchmarkScenario {
     private static final int SUBSCRIBERS = 1_000;
     private static final int EVENTS_PER_SECOND = 100;
     private static final String ROOM = "bench";
     private static final double NANOS_PER_MILLI = 1e6;
-    /** The results are ignored, because a JIT compiler needs several seconds. */
+    /** The JIT warm-up, whose results are discarded. */
     private static final Duration WARM_UP = Duration.ofSeconds(5);
 
     private double generatorMicros = Double.MAX_VALUE;
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC);
+        BenchServer server = env.startSynap(BenchPersistenceMode.EVERYSEC);
         try (BenchRespClient client = server.connect();
                 RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.httpPort())) {
             // A room must exist before it can be followed.
             RoomFanoutLoad.Appender appender = data -> client.text("XADD", ROOM, "*", "data", data);
             appender.append("the first");
             fanoutLoad.connect(SUBSCRIBERS, "/ws/streams/" + ROOM + "?from=next");
-            env.say("warming");
+            env.printProgress("warming");
             var _ = fanoutLoad.measure(EVENTS_PER_SECOND, WARM_UP, appender, server::cpuMicros);
             for (int round = 0; round < env.rounds(); round++) {
-                keep(env, fanoutLoad.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
+                recordOutcome(env, fanoutLoad.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
             }
         }
         env.note(
@@ -42,7 +42,7 @@ public final class RoomFanoutBenchmark implements BenchmarkScenario {
                 SUBSCRIBERS, EVENTS_PER_SECOND, generatorMicros);
     }
 
-    private void keep(BenchmarkEnvironment env, RoomFanoutLoad.Outcome outcome) {
+    private void recordOutcome(BenchmarkEnvironment env, RoomFanoutLoad.Outcome outcome) {
         Histogram latency = outcome.latencyNanos();
         OperationCost cost = outcome.cost();
         double p50 = latency.getValueAtPercentile(50) / NANOS_PER_MILLI;
@@ -50,14 +50,14 @@ public final class RoomFanoutBenchmark implements BenchmarkScenario {
         double p999 = latency.getValueAtPercentile(99.9) / NANOS_PER_MILLI;
         double max = latency.getMaxValue() / NANOS_PER_MILLI;
         String id = "ws.room-1000.";
-        env.own(id + "p50", "delivery latency, p50", "ms").add(p50);
-        env.own(id + "p99", "delivery latency, p99", "ms").add(p99);
-        env.own(id + "p999", "delivery latency, p99.9", "ms").unguarded().add(p999);
-        env.own(id + "max", "delivery latency, max", "ms").unguarded().add(max);
-        env.own(id + "lost", "lost deliveries", "deliveries").add((double) outcome.lost());
-        env.own(id + "cpu", "append and deliver", "µs CPU/delivery").add(cost.serverMicros());
+        env.synapMetric(id + "p50", "delivery latency, p50", "ms").add(p50);
+        env.synapMetric(id + "p99", "delivery latency, p99", "ms").add(p99);
+        env.synapMetric(id + "p999", "delivery latency, p99.9", "ms").unguarded().add(p999);
+        env.synapMetric(id + "max", "delivery latency, max", "ms").unguarded().add(max);
+        env.synapMetric(id + "lost", "lost deliveries", "deliveries").add((double) outcome.lost());
+        env.synapMetric(id + "cpu", "append and deliver", "µs CPU/delivery").add(cost.serverMicros());
         generatorMicros = Math.min(generatorMicros, cost.generatorMicros());
-        env.say(
+        env.printProgress(
                 "%,d deliveries, %d lost: p50 %.2f ms, p99 %.2f ms, longest %.2f ms, %.2f µs CPU; generator %.2f µs"
                         + " CPU",
                 outcome.deliveries(), outcome.lost(), p50, p99, max, cost.serverMicros(), cost.generatorMicros());

@@ -23,35 +23,35 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
     private static final int CONNECTIONS = 16;
     private static final double NANOS_PER_MILLI = 1e6;
     /** With fewer samples the 99.9th percentile is not reliable. */
-    private static final long SAMPLES_WANTED = 10_000;
+    private static final long SAMPLES_MIN = 10_000;
 
     private static final Map<String, Double> PERCENTILES = Map.of("p50", 50.0, "p99", 99.0, "p999", 99.9, "max", 100.0);
-    private static final List<String> SHOWN = List.of("p50", "p99", "p999", "max");
+    private static final List<String> REPORTED_PERCENTILES = List.of("p50", "p99", "p999", "max");
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         // Redis refuses BGSAVE while it rewrites its log, and the rewrite would be another fork.
         List<BenchServer> servers = env.start(
-                env.sources(),
+                env.providers(),
                 BenchPersistenceMode.EVERYSEC,
                 options -> options.withRedisOptions("--auto-aof-rewrite-percentage", "0"));
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             BenchmarkSanityChecks.requireEmpty(server);
             ClosedLoopGenerator.load(server.port(), 0, env.settings().keys(), LOAD_CONNECTIONS);
             BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
-            env.say("%s loaded", server.name());
+            env.printProgress("%s loaded", server.name());
         }
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             // The results are ignored: this warms up the server, and lets the disk finish writing the loaded data.
             var _ = new OpenLoopGenerator(plan(env, server))
                     .run(MeasurementWindow.of(env.settings().steady()));
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchServer server : env.turns(round, servers)) {
+            for (BenchServer server : env.inRoundOrder(round, servers)) {
                 round(env, server);
             }
         }
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
         }
     }
@@ -59,9 +59,9 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
     /** Only the median is steady enough for the guard. */
     private static BenchSampleCollector metric(
             BenchmarkEnvironment env, String phase, String percentile, String title, String unit) {
-        String shown = percentile.equals("p999") ? "p99.9" : percentile;
+        String label = percentile.equals("p999") ? "p99.9" : percentile;
         BenchSampleCollector metric =
-                env.versusRedis("snapshot." + phase + "." + percentile, title + ", " + shown, unit);
+                env.versusRedis("snapshot." + phase + "." + percentile, title + ", " + label, unit);
         return percentile.equals("p50") ? metric : metric.unguarded();
     }
 
@@ -82,19 +82,19 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         BenchmarkSnapshotTrigger.awaitNextSecond(server);
         OpenLoopGenerator.Outcome during = new OpenLoopGenerator(plan).run(taskTimer);
         String rate = String.format(Locale.ROOT, "%,.0f/s", plan.requestsPerSecond());
-        for (String percentile : SHOWN) {
-            double without = millis(steady.latencyNanos(), percentile);
-            double with = millis(during.latencyNanos(), percentile);
-            metric(env, "steady", percentile, rate + " steady", "ms").add(server.name(), without);
-            metric(env, "during", percentile, rate + " in snapshot", "ms").add(server.name(), with);
-            metric(env, "stretch", percentile, "in snapshot / steady", "×").add(server.name(), with / without);
+        for (String percentile : REPORTED_PERCENTILES) {
+            double steadyMillis = millis(steady.latencyNanos(), percentile);
+            double snapshotMillis = millis(during.latencyNanos(), percentile);
+            metric(env, "steady", percentile, rate + " steady", "ms").add(server.name(), steadyMillis);
+            metric(env, "during", percentile, rate + " in snapshot", "ms").add(server.name(), snapshotMillis);
+            metric(env, "stretch", percentile, "in snapshot / steady", "×").add(server.name(), snapshotMillis / steadyMillis);
         }
         env.versusRedis("snapshot.seconds", "snapshot duration", "s")
                 .unguarded()
                 .add(server.name(), taskTimer.result());
-        judgeGenerator(env, server, steady);
-        judgeGenerator(env, server, during);
-        env.say(
+        noteIfUnreliable(env, server, steady);
+        noteIfUnreliable(env, server, during);
+        env.printProgress(
                 "%-5s p99.9 %.2f ms steady, %.2f ms during a snapshot of %.1f s; generator %.2f cores",
                 server.name(),
                 millis(steady.latencyNanos(), "p999"),
@@ -107,10 +107,10 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         return latency.getValueAtPercentile(PERCENTILES.getOrDefault(percentile, 100.0)) / NANOS_PER_MILLI;
     }
 
-    private static void judgeGenerator(
+    private static void noteIfUnreliable(
             BenchmarkEnvironment env, BenchServer server, OpenLoopGenerator.Outcome outcome) {
         long samples = outcome.latencyNanos().getTotalCount();
-        if (samples < SAMPLES_WANTED) {
+        if (samples < SAMPLES_MIN) {
             env.note("%s: a window had only %d requests", server.name(), samples);
         }
         if (millis(outcome.latenessNanos(), "p999") > millis(outcome.latencyNanos(), "p999") / 2) {

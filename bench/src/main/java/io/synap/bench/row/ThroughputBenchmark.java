@@ -24,12 +24,12 @@ import java.util.Objects;
 public record ThroughputBenchmark(String name, BenchPersistenceMode persistence, List<Work> works)
         implements BenchmarkScenario {
     private static final int LOAD_CONNECTIONS = 4;
-    /** Of a server whose speed is not known yet, for each client and pipeline slot. */
+    /** The requests per client and pipeline slot in the first run, when the server's speed is still unknown. */
     private static final int FIRST_REQUESTS = 20;
-    /** A slice takes this part of the steady time. */
+    /** A slice lasts the steady-load duration divided by this number. */
     private static final int SLICES = 3;
-    /** From this percentage of a core, the generator limits the throughput. */
-    private static final double GENERATOR_BUSY = 90;
+    /** The CPU usage, in percent of a core, at which the generator counts as the bottleneck. */
+    private static final double GENERATOR_SATURATED_PERCENT = 90;
 
     /** An operation at one pipeline depth. */
     public record Work(String operation, int pipeline) {}
@@ -40,33 +40,33 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
         List<BenchServer> servers = env.start(persistence);
         Map<String, Long> counts = new HashMap<>();
         Map<Work, GeneratorCosts> generators = new LinkedHashMap<>();
-        for (BenchServer server : env.turns(0, servers)) {
-            env.say("warming %s", server.name());
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
+            env.printProgress("warming %s", server.name());
             ClosedLoopGenerator.load(server.port(), 0, RedisBenchmarkRunner.KEY_SPACE, LOAD_CONNECTIONS);
-            // All are warmed before any is measured, because they share code that is compiled again for each.
+            // Warms up all workloads before measuring any, because each triggers JIT recompilation of shared code.
             for (Work work : works) {
-                Duration warmUp = env.warmUp(env.sources().get(servers.indexOf(server)));
+                Duration warmUp = env.warmUp(env.providers().get(servers.indexOf(server)));
                 counts.put(server.name() + id(work), warm(env, server, work, warmUp));
             }
         }
         for (int round = 0; round < env.rounds(); round++) {
             for (Work work : works) {
                 GeneratorCosts generator = generators.computeIfAbsent(work, _ -> new GeneratorCosts());
-                for (BenchServer server : env.turns(round, servers)) {
+                for (BenchServer server : env.inRoundOrder(round, servers)) {
                     long count = Objects.requireNonNull(counts.get(server.name() + id(work)));
-                    RedisBenchmarkRun run = slice(env, server, work, count);
-                    run.keep(env, server, id(work), title(work));
+                    RedisBenchmarkRun run = runSlice(env, server, work, count);
+                    run.recordSamples(env, server, id(work), title(work));
                     generator.add(server.name(), 100 * run.generatorLoad());
                 }
             }
         }
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             BenchmarkSanityChecks.requireKeySpace(server);
         }
         generators.forEach((work, generator) -> generatorNote(env, work, generator));
     }
 
-    /** Returns how many operations the warm server does in the time of a slice. */
+    /** Warms up the server, and returns the number of operations that it completes in one slice. */
     private static long warm(BenchmarkEnvironment env, BenchServer server, Work work, Duration warmUp)
             throws IOException, InterruptedException {
         double sliceSeconds = env.settings().steady().toMillis() / 1e3 / SLICES;
@@ -78,22 +78,22 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
             double seconds = run == 0 ? sliceSeconds / 2 : sliceSeconds;
             count = batch
                     * Math.max(FIRST_REQUESTS, (long)
-                            (slice(env, server, work, count).perSecond() * seconds / batch));
+                            (runSlice(env, server, work, count).perSecond() * seconds / batch));
         }
         return count;
     }
 
-    private static RedisBenchmarkRun slice(BenchmarkEnvironment env, BenchServer server, Work work, long count)
+    private static RedisBenchmarkRun runSlice(BenchmarkEnvironment env, BenchServer server, Work work, long count)
             throws IOException, InterruptedException {
         RedisBenchmarkRunner driver = env.redisBenchmark();
         return RedisBenchmarkRun.measure(
-                server, count, all -> driver.run(server.port(), work.operation(), work.pipeline(), all));
+                server, count, requests -> driver.run(server.port(), work.operation(), work.pipeline(), requests));
     }
 
     private void generatorNote(BenchmarkEnvironment env, Work work, GeneratorCosts generator) {
-        List<String> limited = env.sources().stream()
+        List<String> limited = env.providers().stream()
                 .map(BenchServerProvider::name)
-                .filter(server -> generator.median(server) >= GENERATOR_BUSY)
+                .filter(server -> generator.median(server) >= GENERATOR_SATURATED_PERCENT)
                 .toList();
         env.note(
                 "%s: the generator used of one core %s%s",

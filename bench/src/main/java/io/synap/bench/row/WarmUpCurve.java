@@ -19,7 +19,7 @@ final class WarmUpCurve {
         double run(Duration window) throws IOException, InterruptedException;
     }
 
-    /** Each window has its point at its end. */
+    /** One point per window, placed at the window's end time. */
     private final List<LineChartData.Point> points = new ArrayList<>();
 
     void record(Duration duration, Load load) throws IOException, InterruptedException {
@@ -30,35 +30,35 @@ final class WarmUpCurve {
         }
     }
 
-    /** Adds nothing unless a curve was recorded. */
-    void report(BenchmarkEnvironment env, String id, double rateOfRounds) {
+    /** Reports the warm-up metrics and chart, if a curve was recorded. */
+    void report(BenchmarkEnvironment env, String id, double measuredRate) {
         if (points.isEmpty()) {
             return;
         }
-        // The rounds run beside idle peers, so they can be slower than the last windows.
+        // The measured rounds share the machine with idle peers, so they can be slower than the last windows.
         BenchSamples last = new BenchSamples(points.reversed().stream()
                 .limit(STEADY_WINDOWS)
                 .map(LineChartData.Point::y)
                 .toList());
-        double steady = Math.max(rateOfRounds, last.median().orElseThrow());
+        double steady = Math.max(measuredRate, last.median().orElseThrow());
         points.reversed().stream()
                 .filter(point -> point.x() <= EARLY_SECONDS)
                 .findFirst()
-                .ifPresent(point -> env.own(id + ".early", "warm-up: throughput at 30 s", "% of steady")
+                .ifPresent(point -> env.synapMetric(id + ".early", "warm-up: throughput at 30 s", "% of steady")
                         .higherIsBetter()
                         .unguarded()
                         .add(100 * point.y() / steady));
         points.stream()
                 .filter(point -> point.y() >= 0.8 * steady)
                 .findFirst()
-                .ifPresent(point -> env.own(id + ".time", "warm-up: time to 80 % of steady throughput", "s")
+                .ifPresent(point -> env.synapMetric(id + ".time", "warm-up: time to 80 % of steady throughput", "s")
                         .unguarded()
                         .add(Math.ceil(point.x())));
-        env.curve(new LineChartData(
+        env.addChart(new LineChartData(
                 id,
                 "Warm-up",
                 new LineChartData.Axis("time under load", "s", false),
                 new LineChartData.Axis("throughput", "op/s", false),
-                List.of(new LineChartData.Line(env.ours().name(), points))));
+                List.of(new LineChartData.Line(env.synap().name(), points))));
     }
 }

@@ -1,4 +1,4 @@
-/** The rows of the benchmark. Each one starts its servers, measures them in turns, and checks the results. */
+/** The benchmark scenarios (rows). Each starts its servers, measures them alternately, and verifies the results. */
 @NullMarked
 package io.synap.bench.row;
 

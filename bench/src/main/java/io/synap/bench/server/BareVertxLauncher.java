@@ -18,7 +18,7 @@ public record BareVertxLauncher(ChildProcessRegistry children) implements BenchS
     private static final String MAIN = "BareVertxMain";
     private static final Duration COMPILE_TIMEOUT = Duration.ofMinutes(2);
 
-    /** Those of the launcher {@code synap} on a small machine. */
+    /** The JVM options that the {@code synap} launcher uses on a small machine. */
     private static final List<String> JAVA_OPTIONS = List.of(
             "-Xms64m",
             "-Xmx256m",

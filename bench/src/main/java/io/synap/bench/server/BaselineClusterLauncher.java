@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A cluster of another Synap build, as a peer. The name of its folder stands for its version. Thread-safe. */
+/** Launches a cluster of another Synap build as a peer. Its folder name serves as its version. Thread-safe. */
 public record BaselineClusterLauncher(SynapClusterLauncher cluster) implements BenchServerProvider {
     public static final String NAME = "baseline build";
 

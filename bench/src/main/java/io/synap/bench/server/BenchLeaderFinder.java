@@ -7,36 +7,36 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Finds the leader of a cluster that starts. Thread-safe, no state. */
+/** Waits for the first leader election of a cluster. Thread-safe, no state. */
 final class BenchLeaderFinder {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Asks a server whether it leads. */
+    /** Checks whether a server is the leader. */
     @FunctionalInterface
     interface LeaderProbe<T> {
-        boolean leads(T server) throws IOException;
+        boolean isLeader(T server) throws IOException;
     }
 
     private BenchLeaderFinder() {}
 
-    /** Waits for the leader; the other servers are closed with it. */
-    static BenchServer among(List<BenchServer> servers, LeaderProbe<BenchServer> question)
+    /** Waits for the leader, and returns it. Closing it also closes the other servers. */
+    static BenchServer awaitClusterLeader(List<BenchServer> servers, LeaderProbe<BenchServer> probe)
             throws IOException, InterruptedException {
         for (BenchServer each : servers) {
             each.awaitReady(START_TIMEOUT);
         }
-        BenchServer leader = await(servers, question);
-        servers.stream().filter(other -> !other.equals(leader)).forEach(leader::closedWith);
+        BenchServer leader = await(servers, probe);
+        servers.stream().filter(other -> !other.equals(leader)).forEach(leader::addCompanion);
         return leader;
     }
 
-    /** Waits until one of these servers, which are ready, leads. */
-    static <T> T await(List<T> servers, LeaderProbe<T> question) throws IOException {
+    /** Polls servers that are already running until one is the leader. */
+    static <T> T await(List<T> servers, LeaderProbe<T> probe) throws IOException {
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             for (T each : servers) {
-                if (question.leads(each)) {
+                if (probe.isLeader(each)) {
                     return each;
                 }
             }

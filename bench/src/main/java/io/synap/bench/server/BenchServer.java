@@ -25,12 +25,12 @@ public final class BenchServer implements AutoCloseable {
     private final int port;
     private final int httpPort;
     private Optional<ChildProcess> child;
-    /** Only for servers that do not support RESP. */
-    private final Optional<ReadinessHandshake> greeting;
+    /** The readiness check that replaces the default RESP PING, if any. */
+    private final Optional<ReadinessHandshake> handshake;
 
     private OptionalLong pid;
-    private boolean asked = true;
-    private final List<BenchServer> others = new ArrayList<>();
+    private boolean probesWithPing = true;
+    private final List<BenchServer> companions = new ArrayList<>();
     private long residentKibMax;
     private Runnable onClose = () -> {};
 
@@ -39,13 +39,13 @@ public final class BenchServer implements AutoCloseable {
             int port,
             int httpPort,
             Optional<ChildProcess> child,
-            Optional<ReadinessHandshake> greeting,
+            Optional<ReadinessHandshake> handshake,
             OptionalLong pid) {
         this.name = name;
         this.port = port;
         this.httpPort = httpPort;
         this.child = child;
-        this.greeting = greeting;
+        this.handshake = handshake;
         this.pid = pid;
     }
 
@@ -53,8 +53,8 @@ public final class BenchServer implements AutoCloseable {
         return new BenchServer(name, port, httpPort, Optional.of(child), Optional.empty(), OptionalLong.empty());
     }
 
-    /** A server that does not support RESP. The child process must be the server itself, not a launcher. */
-    static BenchServer greeting(String name, int port, ChildProcess child, ReadinessHandshake readinessHandshake) {
+    /** Wraps a server with its own readiness handshake. The child process must be the server itself, not a launcher. */
+    static BenchServer withHandshake(String name, int port, ChildProcess child, ReadinessHandshake readinessHandshake) {
         return new BenchServer(name, port, 0, Optional.of(child), Optional.of(readinessHandshake), OptionalLong.of(child.pid()));
     }
 
@@ -69,17 +69,17 @@ public final class BenchServer implements AutoCloseable {
                 OptionalLong.of(child.pid()));
     }
 
-    /** A Synap server. Its launcher becomes the server, so they have one process id. */
+    /** Wraps a Synap server. The launcher script execs the server, so both have the same process id. */
     static BenchServer ofLauncher(String name, int port, int httpPort, ChildProcess child) {
         BenchServer server = started(name, port, httpPort, child);
         server.pid = OptionalLong.of(child.pid());
         return server;
     }
 
-    /** A Synap server that is ready when it says so. */
-    static BenchServer unasked(String name, int port, int httpPort, ChildProcess child) {
+    /** Wraps a Synap server whose readiness is detected only from its output, without a PING. */
+    static BenchServer withoutProbe(String name, int port, int httpPort, ChildProcess child) {
         BenchServer server = ofLauncher(name, port, httpPort, child);
-        server.asked = false;
+        server.probesWithPing = false;
         return server;
     }
 
@@ -87,22 +87,25 @@ public final class BenchServer implements AutoCloseable {
         return new BenchServer(name, port, httpPort, Optional.empty(), Optional.empty(), pid);
     }
 
-    /** Adds another server that this one needs; they are closed together, and their CPU time is counted together. */
-    BenchServer closedWith(BenchServer other) {
-        others.add(other);
+    /**
+     * Attaches a process that this server depends on, such as a cluster member. Both are closed together, and their CPU
+     * times are summed.
+     */
+    BenchServer addCompanion(BenchServer other) {
+        companions.add(other);
         return this;
     }
 
     /** This server, then the other processes of its cluster. */
     public List<BenchServer> members() {
-        return Stream.concat(Stream.of(this), others.stream()).toList();
+        return Stream.concat(Stream.of(this), companions.stream()).toList();
     }
 
     public List<BenchServer> membersExcept(BenchServer member) {
         return members().stream().filter(other -> !other.equals(member)).toList();
     }
 
-    /** Its own process; only if the benchmark started it. */
+    /** The server's process; available only if the benchmark started it. */
     public ChildProcess process() {
         return child.orElseThrow();
     }
@@ -145,18 +148,18 @@ public final class BenchServer implements AutoCloseable {
     /** The id of the server's process. It is read from INFO, because the child process may be a launcher. */
     public long pid() throws IOException {
         if (pid.isEmpty()) {
-            String answer = info("server").get("process_id");
-            if (answer == null) {
+            String processId = info("server").get("process_id");
+            if (processId == null) {
                 throw new MeasurementException(name + " has no process_id in INFO; use --pid");
             }
-            pid = OptionalLong.of(Long.parseLong(answer));
+            pid = OptionalLong.of(Long.parseLong(processId));
         }
         return pid.getAsLong();
     }
 
     public long cpuMicros() throws IOException {
         long micros = ProcFsReader.cpuMicros(pid());
-        for (BenchServer other : others) {
+        for (BenchServer other : companions) {
             micros += other.cpuMicros();
         }
         return micros;
@@ -166,10 +169,13 @@ public final class BenchServer implements AutoCloseable {
         return ProcFsReader.residentKib(pid());
     }
 
-    /** The sum of the greatest resident sizes of its processes; known once it was stopped, and 0 if it had ended before. */
+    /**
+     * The sum of the peak RSS of the server's processes. It is available after the stop; a process that had already
+     * exited counts as 0.
+     */
     public long residentKibMax() {
         return residentKibMax
-                + others.stream().mapToLong(BenchServer::residentKibMax).sum();
+                + companions.stream().mapToLong(BenchServer::residentKibMax).sum();
     }
 
     /** Sets an action that runs once, after {@link #close} has stopped all its processes. */
@@ -178,7 +184,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     /** Whether it has a child process, as Redis has while it saves. */
-    public boolean forked() throws IOException {
+    public boolean hasChildProcess() throws IOException {
         return ProcessHandle.of(pid()).stream()
                 .flatMap(ProcessHandle::children)
                 .findAny()
@@ -201,23 +207,23 @@ public final class BenchServer implements AutoCloseable {
         return MetricsScraper.value(httpPort, series);
     }
 
-    public long keys() throws IOException {
-        return BenchRespClient.ask(port, "DBSIZE");
+    public long keyCount() throws IOException {
+        return BenchRespClient.queryLong(port, "DBSIZE");
     }
 
-    /** Waits until the server reports that it is ready, if it does so, and answers requests. */
+    /** Waits for Synap's ready line, if applicable, and then for the readiness probe. */
     public void awaitReady(Duration timeout) throws InterruptedException {
         if (child.isPresent() && name.equals(SynapLauncher.NAME)) {
             child.get().awaitReadyLine(timeout);
         }
-        if (greeting.isPresent()) {
-            StartupTimeProbe.awaitGreeting(this, greeting.get(), timeout);
-        } else if (asked) {
+        if (handshake.isPresent()) {
+            StartupTimeProbe.awaitHandshake(this, handshake.get(), timeout);
+        } else if (probesWithPing) {
             StartupTimeProbe.await(this, StartupTimeProbe.PING, timeout);
         }
     }
 
-    boolean ended() {
+    boolean hasExited() {
         return child.isPresent() && !child.get().isAlive();
     }
 
@@ -225,10 +231,7 @@ public final class BenchServer implements AutoCloseable {
         return child.map(process -> String.join("\n", process.lines())).orElse("");
     }
 
-    /**
-     * Sends SIGTERM and waits for the end. If the server must be killed, the row fails, because it needs an orderly
-     * stop.
-     */
+    /** Sends SIGTERM and waits for a graceful shutdown. Fails the row if the server has to be killed. */
     public void stopCleanly() {
         if (child.isPresent() && !stop(child.get(), STOP_TIMEOUT)) {
             throw new MeasurementException(name + " did not stop within " + STOP_TIMEOUT.toSeconds() + " s");
@@ -237,13 +240,14 @@ public final class BenchServer implements AutoCloseable {
 
     @Override
     public void close() {
-        // The members of a cluster would hand over to each other, and their data is not needed.
-        close(others.isEmpty() ? STOP_TIMEOUT : Duration.ZERO);
+        // Cluster members are killed at once: a graceful shutdown would transfer leadership, and their data is not
+        // needed.
+        close(companions.isEmpty() ? STOP_TIMEOUT : Duration.ZERO);
     }
 
     private void close(Duration timeout) {
         child.ifPresent(process -> stop(process, timeout));
-        others.forEach(other -> other.close(timeout));
+        companions.forEach(other -> other.close(timeout));
         Runnable action = onClose;
         onClose = () -> {};
         action.run();

@@ -12,16 +12,16 @@ public interface BenchServerProvider {
     String name();
 
     /** Whether it can be started with other settings and stopped; false for a server that is already running. */
-    default boolean startable() {
+    default boolean isStartable() {
         return true;
     }
 
-    /** A name as a heading shows it: {@code Valkey} for {@code valkey}. */
+    /** Capitalizes a server name for headings: {@code Valkey} for {@code valkey}. */
     static String title(String name) {
         return name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1);
     }
 
-    /** Its name and version for the machine's description; empty for Synap. */
+    /** The server's name and version for the machine description; empty for Synap. */
     default String version() throws IOException, InterruptedException {
         return "";
     }
@@ -36,7 +36,7 @@ public interface BenchServerProvider {
         return true;
     }
 
-    /** The jars of a server that runs from a folder of them. */
+    /** The server's jars, if it runs from a folder of jars; otherwise empty. */
     default List<Path> jars() throws IOException {
         return List.of();
     }

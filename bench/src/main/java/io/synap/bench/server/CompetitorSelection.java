@@ -14,7 +14,7 @@ public final class CompetitorSelection {
     public static final CompetitorSelection NONE = new CompetitorSelection(Map.of());
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
 
-    /** @param location empty if it is not installed */
+    /** A selected peer. @param location empty if the peer is not installed */
     private record Choice(CompetitorServer peer, Optional<Path> location) {}
 
     private final Map<String, Choice> chosen;
@@ -29,33 +29,35 @@ public final class CompetitorSelection {
     }
 
     /**
-     * @param words each is {@code auto}, {@code none}, a name, or {@code NAME=PATH}
-     * @throws IllegalArgumentException if a word is wrong, or names a peer that is not installed
+     * Parses the values of {@code --peers}.
+     *
+     * @param specs each is {@code auto}, {@code none}, a name, or {@code NAME=PATH}
+     * @throws IllegalArgumentException if a value is invalid, or names a peer that is not installed
      */
-    public static CompetitorSelection parse(List<String> words) {
-        if (words.contains("none")) {
-            if (words.size() > 1) {
+    public static CompetitorSelection parse(List<String> specs) {
+        if (specs.contains("none")) {
+            if (specs.size() > 1) {
                 throw new IllegalArgumentException("none cannot be combined with other peers");
             }
             return NONE;
         }
         Map<String, Choice> chosen = new LinkedHashMap<>();
-        if (words.contains("auto")) {
+        if (specs.contains("auto")) {
             CompetitorServer.CATALOGUE.forEach(
                     peer -> chosen.put(peer.id(), new Choice(peer, peer.finder().get())));
         }
-        for (String word : words) {
-            if (!word.equals("auto")) {
-                int sign = word.indexOf('=');
-                Choice choice = sign < 0 ? named(word) : located(word.substring(0, sign), word.substring(sign + 1));
+        for (String spec : specs) {
+            if (!spec.equals("auto")) {
+                int equalsIndex = spec.indexOf('=');
+                Choice choice = equalsIndex < 0 ? resolveByName(spec) : resolveByPath(spec.substring(0, equalsIndex), spec.substring(equalsIndex + 1));
                 chosen.put(choice.peer().id(), choice);
             }
         }
         return new CompetitorSelection(chosen);
     }
 
-    private static Choice named(String name) {
-        CompetitorServer peer = known(name)
+    private static Choice resolveByName(String name) {
+        CompetitorServer peer = findInCatalogue(name)
                 .orElseThrow(() -> new IllegalArgumentException("unknown peer " + name + "; the peers are " + names()
                         + ", or NAME=PATH for a server like redis-server"));
         Optional<Path> location = peer.finder().get();
@@ -66,7 +68,7 @@ public final class CompetitorSelection {
         return new Choice(peer, location);
     }
 
-    private static Choice located(String name, String path) {
+    private static Choice resolveByPath(String name, String path) {
         if (!NAME.matcher(name).matches() || name.equals(SynapLauncher.NAME)) {
             throw new IllegalArgumentException(
                     "the name of a peer has up to 32 lower-case letters, digits and hyphens, and is not synap: "
@@ -76,16 +78,16 @@ public final class CompetitorSelection {
         if (path.isEmpty() || !Files.isExecutable(location)) {
             throw new IllegalArgumentException("the peer " + name + " has no program at '" + path + "'");
         }
-        return new Choice(known(name).orElseGet(() -> CompetitorServer.redisLike(name, path)), Optional.of(location));
+        return new Choice(findInCatalogue(name).orElseGet(() -> CompetitorServer.redisLike(name, path)), Optional.of(location));
     }
 
-    private static Optional<CompetitorServer> known(String name) {
+    private static Optional<CompetitorServer> findInCatalogue(String name) {
         return CompetitorServer.CATALOGUE.stream()
                 .filter(peer -> peer.id().equals(name))
                 .findFirst();
     }
 
-    /** With another Synap build, which gets these settings. */
+    /** Returns a selection that also includes another Synap build with these settings. */
     public CompetitorSelection withBaseline(Path home, List<String> settings) {
         CompetitorServer baseline = new CompetitorServer(
                 BaselineClusterLauncher.NAME,
@@ -94,9 +96,9 @@ public final class CompetitorSelection {
                 false,
                 (children, _, members) ->
                         new BaselineClusterLauncher(new SynapClusterLauncher(children, home, settings, members)));
-        Map<String, Choice> more = new LinkedHashMap<>(chosen);
-        more.put(baseline.id(), new Choice(baseline, Optional.of(home)));
-        return new CompetitorSelection(more);
+        Map<String, Choice> extended = new LinkedHashMap<>(chosen);
+        extended.put(baseline.id(), new Choice(baseline, Optional.of(home)));
+        return new CompetitorSelection(extended);
     }
 
     public CompetitorSelection without(String name) {
@@ -106,7 +108,7 @@ public final class CompetitorSelection {
     }
 
     /** The names of the chosen peers that speak the Redis protocol. */
-    public List<String> resp() {
+    public List<String> respPeerNames() {
         return chosen.values().stream()
                 .map(Choice::peer)
                 .filter(CompetitorServer::resp)
@@ -114,15 +116,15 @@ public final class CompetitorSelection {
                 .toList();
     }
 
-    /** Empty if the peer was not chosen or is not installed. */
-    public Optional<BenchServerProvider> source(String name, ChildProcessRegistry children, int members) {
+    /** Returns a peer's server provider; empty if the peer is not selected or not installed. */
+    public Optional<BenchServerProvider> provider(String name, ChildProcessRegistry children, int members) {
         return Optional.ofNullable(chosen.get(name))
                 .flatMap(choice ->
                         choice.location().map(path -> choice.peer().factory().create(children, path, members)));
     }
 
     /** A note for the user if {@code auto} has not found this peer. */
-    public Optional<String> missing(String name) {
+    public Optional<String> notInstalledNote(String name) {
         return Optional.ofNullable(chosen.get(name))
                 .filter(choice -> choice.location().isEmpty())
                 .map(choice ->

@@ -8,19 +8,21 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A kind of server that Synap is compared with: an entry of the catalogue. Immutable.
+ * A catalogue entry for a server that Synap is compared with. Immutable.
  *
- * @param id its name in {@code --peers}, which is also the name of its source
- * @param needs what must be installed, for the message if it is missing
- * @param finder its program, or the folder of its jars, if it is installed
- * @param resp whether it can stand in for Redis; then all rows of keys measure it
+ * @param id the name in {@code --peers}, which is also the name of its provider
+ * @param needs the required software, for the message shown if it is missing
+ * @param finder locates the executable or the jar folder, if installed
+ * @param resp whether the server is Redis-compatible, so that all key-value rows measure it
  */
 record CompetitorServer(String id, String needs, Supplier<Optional<Path>> finder, boolean resp, Factory factory) {
-    /** Creates the source of a peer. */
+    /** Creates the server provider of a peer. */
     interface Factory {
         /**
-         * @param location what the finder returned, or what the user named
-         * @param members how many nodes form a cluster; more than one only in the suite of clusters
+         * Creates the provider.
+         *
+         * @param location the path from the finder or from the command line
+         * @param members the cluster size; more than one only in the cluster suite
          */
         BenchServerProvider create(ChildProcessRegistry children, Path location, int members);
     }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Synap with further settings and environment variables. These can ask for TLS or a login, so the benchmark does not
- * ask it over the Redis protocol whether it is ready. Thread-safe.
+ * Launches Synap with extra settings and environment variables. These may require TLS or authentication, so readiness
+ * is not probed over RESP. Thread-safe.
  */
 public record CustomSynapLauncher(
         ChildProcessRegistry children, SynapLauncher plain, List<String> settings, Map<String, String> environment)
@@ -25,6 +25,6 @@ public record CustomSynapLauncher(
                 plain.command(options.withSettings(settings.toArray(String[]::new)), port, httpPort));
         builder.environment().putAll(environment);
         builder.environment().merge("SYNAP_JAVA_OPTS", String.join(" ", options.javaOptions()), (a, b) -> a + " " + b);
-        return BenchServer.unasked(name(), port, httpPort, children.start(builder));
+        return BenchServer.withoutProbe(name(), port, httpPort, children.start(builder));
     }
 }

@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A cluster of etcd with its defaults; it syncs before it confirms. The load goes to its leader. Thread-safe. */
+/**
+ * Launches an etcd cluster with default settings, which fsyncs before it acknowledges. The load goes to the leader.
+ * Thread-safe.
+ */
 record EtcdLauncher(ChildProcessRegistry children, Path program, int members) implements BenchServerProvider {
     public static final String PROGRAM = "etcd";
 
@@ -29,10 +32,10 @@ record EtcdLauncher(ChildProcessRegistry children, Path program, int members) im
     @Override
     public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         List<String> peers = new ArrayList<>();
-        List<String> named = new ArrayList<>();
+        List<String> initialCluster = new ArrayList<>();
         for (int i = 0; i < members; i++) {
             peers.add(url(FreePort.find()));
-            named.add("n" + i + "=" + peers.getLast());
+            initialCluster.add("n" + i + "=" + peers.getLast());
         }
         List<BenchServer> servers = new ArrayList<>();
         for (int i = 0; i < members; i++) {
@@ -45,10 +48,10 @@ record EtcdLauncher(ChildProcessRegistry children, Path program, int members) im
                     "--advertise-client-urls=" + url(port),
                     "--listen-peer-urls=" + peers.get(i),
                     "--initial-advertise-peer-urls=" + peers.get(i),
-                    "--initial-cluster=" + String.join(",", named));
-            servers.add(BenchServer.greeting(name(), port, children.start(command), ReadinessHandshake.HTTP));
+                    "--initial-cluster=" + String.join(",", initialCluster));
+            servers.add(BenchServer.withHandshake(name(), port, children.start(command), ReadinessHandshake.HTTP));
         }
-        return BenchLeaderFinder.among(
+        return BenchLeaderFinder.awaitClusterLeader(
                 servers, each -> MetricsScraper.value(each.port(), "etcd_server_is_leader") == 1);
     }
 

@@ -10,7 +10,7 @@ public record ExternalServerProvider(int port, int httpPort, OptionalLong pid) i
     }
 
     @Override
-    public boolean startable() {
+    public boolean isStartable() {
         return false;
     }
 

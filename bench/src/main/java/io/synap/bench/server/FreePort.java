@@ -10,7 +10,7 @@ import java.util.Set;
 final class FreePort {
     private FreePort() {}
 
-    /** Ports that differ from each other. */
+    /** Finds this many distinct free ports. */
     static Set<Integer> find(int count) throws IOException {
         Set<Integer> ports = new HashSet<>();
         while (ports.size() < count) {

@@ -15,13 +15,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * A cluster that gets one shard group of three after the other. On a grid, a further group knows only a seed address.
- * Without one, it is bootstrapped and added by a command. Confined to the measuring thread.
+ * A cluster that grows by one three-member shard group at a time. With the grid, a group joins through seed addresses.
+ * Without it, a group is bootstrapped and then added by an admin command. Confined to the measuring thread.
  */
 public final class GrowingSynapCluster implements AutoCloseable {
     public static final int MEMBERS = 3;
 
-    /** Nine JVMs share the cores, and C2 would keep these busy for minutes. */
+    /** Disables C2, which would saturate the cores for minutes with nine JVMs. */
     public static final String JAVA_OPTIONS = "-Xmx256m -XX:TieredStopAtLevel=1";
 
     private static final String GROUPS = "/api/v1/cluster/groups";
@@ -34,25 +34,25 @@ public final class GrowingSynapCluster implements AutoCloseable {
     private final List<List<RestartableSynapNode>> groups = new ArrayList<>();
     private final List<String> seeds = new ArrayList<>();
 
-    private GrowingSynapCluster(BenchServerProvider ours, Path folder, boolean grid, String... settings)
+    private GrowingSynapCluster(BenchServerProvider synap, Path folder, boolean grid, String... settings)
             throws IOException {
         Path secret =
                 Files.writeString(folder.resolve("secret"), UUID.randomUUID().toString());
-        launcher = SynapLauncher.of(ours).with(List.of("replication.secret_file=" + secret));
+        launcher = SynapLauncher.of(synap).withSettings(List.of("replication.secret_file=" + secret));
         options = ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder)
                 .withJavaOption(JAVA_OPTIONS)
                 .withSettings(settings);
         this.grid = grid;
     }
 
-    /** @param settings for all nodes, as {@code path=value} */
-    public static GrowingSynapCluster withGrid(BenchServerProvider ours, Path folder, String... settings)
+    /** Creates a cluster that uses the grid. @param settings settings for all nodes, as {@code path=value} */
+    public static GrowingSynapCluster withGrid(BenchServerProvider synap, Path folder, String... settings)
             throws IOException {
-        return new GrowingSynapCluster(ours, folder, true, settings);
+        return new GrowingSynapCluster(synap, folder, true, settings);
     }
 
-    public static GrowingSynapCluster withoutGrid(BenchServerProvider ours, Path folder) throws IOException {
-        return new GrowingSynapCluster(ours, folder, false);
+    public static GrowingSynapCluster withoutGrid(BenchServerProvider synap, Path folder) throws IOException {
+        return new GrowingSynapCluster(synap, folder, false);
     }
 
     /** Starts three nodes, and waits until they have a leader and are a group of the cluster. */
@@ -60,10 +60,10 @@ public final class GrowingSynapCluster implements AutoCloseable {
         int number = groups.size() + 1;
         String prefix = "g" + number + "n";
         List<RestartableSynapNode> members =
-                grid ? gridNodes(number, prefix) : launcher.nodes(options, prefix, MEMBERS);
+                grid ? gridNodes(number, prefix) : launcher.createNodes(options, prefix, MEMBERS);
         groups.add(members);
         RestartableSynapNode.start(members);
-        var _ = RestartableSynapNode.leader(members);
+        var _ = RestartableSynapNode.awaitLeader(members);
         if (number > 1) {
             if (!grid) {
                 var _ = api().post("/api/v1/cluster/add-group", "{\"nodes\":\"" + memberList(members) + "\"}");
@@ -71,7 +71,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
             var _ = await(
                     GROUPS,
                     "group " + number + " was not added",
-                    all -> all.path("groups").size() == number);
+                    topology -> topology.path("groups").size() == number);
         }
         return members;
     }
@@ -90,7 +90,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
         List<RestartableSynapNode> nodes = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
             String member = members.get(i);
-            List<String> own = new ArrayList<>(List.of(
+            List<String> nodeSettings = new ArrayList<>(List.of(
                     "cluster.enabled=true",
                     "cluster.node=" + prefix + i,
                     "replication.port=0",
@@ -99,14 +99,14 @@ public final class GrowingSynapCluster implements AutoCloseable {
                     "grid.bus_port=0",
                     "grid.seeds=[" + String.join(",", seeds) + "]"));
             if (number == 1) {
-                own.add("cluster.nodes=[" + String.join(",", members) + "]");
+                nodeSettings.add("cluster.nodes=[" + String.join(",", members) + "]");
             } else {
-                own.add("grid.group=g" + number);
-                own.add("grid.raft_address=" + member.substring(member.indexOf('@') + 1));
+                nodeSettings.add("grid.group=g" + number);
+                nodeSettings.add("grid.raft_address=" + member.substring(member.indexOf('@') + 1));
             }
             Path folder = Files.createDirectories(options.dataFolder().resolve(prefix + i));
             nodes.add(new RestartableSynapNode(
-                    launcher.with(own), options.in(folder), member, ports.next(), ports.next()));
+                    launcher.withSettings(nodeSettings), options.withDataFolder(folder), member, ports.next(), ports.next()));
         }
         return nodes;
     }
@@ -124,7 +124,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
         var _ = await(
                 GROUPS,
                 "the last group has no shard",
-                all -> !all.path("groups")
+                topology -> !topology.path("groups")
                         .path(groups.size() - 1)
                         .path("shards")
                         .isEmpty());
@@ -135,7 +135,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
         List<JsonNode> bytes = await(
                         GROUPS,
                         "a group does not report its bytes",
-                        all -> all.findValues("used_bytes").size() == groups.size())
+                        topology -> topology.findValues("used_bytes").size() == groups.size())
                 .findValues("used_bytes");
         return bytes.stream().map(JsonNode::asLong).toList();
     }
@@ -151,17 +151,17 @@ public final class GrowingSynapCluster implements AutoCloseable {
                 return response;
             }
             if (System.nanoTime() - deadline > 0) {
-                throw new MeasurementException(failure + ": " + response + "\n" + String.join("\n", logged("WARN")));
+                throw new MeasurementException(failure + ": " + response + "\n" + String.join("\n", logLines("WARN")));
             }
             Thread.sleep(POLL);
         }
     }
 
     /** The last log lines of all nodes with this level. */
-    public List<String> logged(String level) {
+    public List<String> logLines(String level) {
         return groups.stream()
                 .flatMap(List::stream)
-                .flatMap(node -> node.logged(level).stream().map(line -> node.name() + ": " + line))
+                .flatMap(node -> node.logLines(level).stream().map(line -> node.name() + ": " + line))
                 .toList();
     }
 

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Members of Hazelcast with its defaults: maps are in memory only, and have one synchronous backup. The members know
- * each other's ports, so they search for no others. Thread-safe.
+ * Launches Hazelcast members with default settings: in-memory maps with one synchronous backup. The member list is
+ * static, and discovery is disabled. Thread-safe.
  */
 final class HazelcastLauncher extends JarServerLauncher {
     static final String NAME = "hazelcast";
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
-    /** Hazelcast's manual asks for the access to these packages. */
+    /** Includes the module access flags that Hazelcast's manual requires. */
     private static final List<String> JAVA_OPTIONS = List.of(
             "-Xmx2g",
             "--add-modules=java.se",
@@ -35,7 +35,7 @@ final class HazelcastLauncher extends JarServerLauncher {
         this.members = members;
     }
 
-    /** Each member compiles the same code, and they share the cores. */
+    /** A cluster needs longer, because every member JIT-compiles the same code on shared cores. */
     @Override
     public Duration warmUp() {
         return Duration.ofSeconds(members == 1 ? 12 : 45);
@@ -51,7 +51,7 @@ final class HazelcastLauncher extends JarServerLauncher {
         List<BenchServer> servers = new ArrayList<>();
         try {
             for (int port : ports) {
-                servers.add(BenchServer.greeting(NAME, port, start(options, port, ports), ReadinessHandshake.NONE));
+                servers.add(BenchServer.withHandshake(NAME, port, start(options, port, ports), ReadinessHandshake.NONE));
             }
             for (BenchServer server : servers) {
                 StartupTimeProbe.awaitOutput(server, " is STARTED", START_TIMEOUT);
@@ -60,7 +60,7 @@ final class HazelcastLauncher extends JarServerLauncher {
             servers.forEach(BenchServer::close);
             throw e;
         }
-        servers.stream().skip(1).forEach(servers.getFirst()::closedWith);
+        servers.stream().skip(1).forEach(servers.getFirst()::addCompanion);
         return servers.getFirst();
     }
 
@@ -70,7 +70,7 @@ final class HazelcastLauncher extends JarServerLauncher {
         List<String> javaOptions = new ArrayList<>(JAVA_OPTIONS);
         javaOptions.add("-Dhazelcast.config=" + file);
         javaOptions.addAll(options.javaOptions());
-        return children.start(java(javaOptions, "com.hazelcast.core.server.HazelcastMemberStarter"));
+        return children.start(javaCommand(javaOptions, "com.hazelcast.core.server.HazelcastMemberStarter"));
     }
 
     private static String settings(int port, List<Integer> ports) {

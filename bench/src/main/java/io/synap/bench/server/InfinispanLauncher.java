@@ -26,7 +26,7 @@ final class InfinispanLauncher extends JarServerLauncher {
         Path main = Files.writeString(options.dataFolder().resolve(MAIN), resource(MAIN + ".txt"));
         List<String> javaOptions = new ArrayList<>(List.of("-Xmx2g"));
         javaOptions.addAll(options.javaOptions());
-        ProcessBuilder command = java(javaOptions, main.toString(), Integer.toString(port));
-        return BenchServer.greeting(NAME, port, children.start(command), ReadinessHandshake.RESP);
+        ProcessBuilder command = javaCommand(javaOptions, main.toString(), Integer.toString(port));
+        return BenchServer.withHandshake(NAME, port, children.start(command), ReadinessHandshake.RESP);
     }
 }

@@ -18,13 +18,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Starts a server from a folder of jars. If that is missing, Maven fills it from the resource {@code NAME.xml}, a POM.
- * So the build does not depend on these jars. Thread-safe.
+ * Starts a server from a folder of jars. If the folder is missing, Maven downloads the jars listed in the POM resource
+ * {@code NAME.xml}, so the build does not depend on them. Thread-safe.
  */
 abstract class JarServerLauncher implements BenchServerProvider {
     static final String NEEDS = "Maven (mvn)";
 
-    private static final String COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
+    private static final String COPY_DEPENDENCIES_GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
     private static final Duration RESOLVE_TIMEOUT = Duration.ofMinutes(10);
 
     final ChildProcessRegistry children;
@@ -32,7 +32,7 @@ abstract class JarServerLauncher implements BenchServerProvider {
     private final Path folder;
     private final String jarPrefix;
 
-    /** @param artifact the one whose version is that of the server */
+    /** Creates the launcher. @param artifact the artifact whose version is reported as the server's version */
     JarServerLauncher(ChildProcessRegistry children, String name, Path folder, String artifact) {
         this.children = children;
         this.name = name;
@@ -40,12 +40,14 @@ abstract class JarServerLauncher implements BenchServerProvider {
         this.jarPrefix = artifact + '-';
     }
 
-    /** The folder in the checkout, if it exists or Maven can fill it. Another POM has another folder. */
+    /**
+     * Returns the jar folder in the checkout, if it exists or Maven is installed. Its name includes a hash of the POM.
+     */
     static Optional<Path> find(String name) {
         return SynapHome.find()
                 .map(home -> home.resolve("bench/target/peers/%s-%08x"
                         .formatted(name, resource(name + ".xml").hashCode())))
-                .filter(folder -> Files.isDirectory(folder) || ExecutableFinder.installed("mvn"));
+                .filter(folder -> Files.isDirectory(folder) || ExecutableFinder.isInstalled("mvn"));
     }
 
     static String resource(String file) {
@@ -94,7 +96,7 @@ abstract class JarServerLauncher implements BenchServerProvider {
     }
 
     /** A command for the JVM that runs the benchmarks, with G1 as the collector. */
-    ProcessBuilder java(List<String> javaOptions, String... mainAndArguments) throws IOException, InterruptedException {
+    ProcessBuilder javaCommand(List<String> javaOptions, String... mainAndArguments) throws IOException, InterruptedException {
         var _ = version();
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -109,7 +111,10 @@ abstract class JarServerLauncher implements BenchServerProvider {
         return new ProcessBuilder(command);
     }
 
-    /** The folder appears complete or not at all, also after Ctrl-C or beside another run. */
+    /**
+     * Downloads the jars and renames the folder atomically, so that Ctrl-C or a concurrent run cannot leave it
+     * incomplete.
+     */
     private void resolve() throws IOException, InterruptedException {
         Path work = Files.createTempDirectory(Files.createDirectories(folder.resolveSibling("")), "partial-");
         try {
@@ -121,7 +126,7 @@ abstract class JarServerLauncher implements BenchServerProvider {
                             "-q",
                             "-f",
                             pom.toString(),
-                            COPY,
+                            COPY_DEPENDENCIES_GOAL,
                             "-DincludeScope=runtime",
                             "-DoutputDirectory=" + jars))
                     .awaitSuccess("Maven, which resolves the jars of " + name + ",", RESOLVE_TIMEOUT);

@@ -39,7 +39,7 @@ final class KafkaLauncher extends JarServerLauncher {
         String file = Files.writeString(
                         options.dataFolder().resolve("server.properties"), settings(options, port, FreePort.find()))
                 .toString();
-        var _ = children.start(java(
+        var _ = children.start(javaCommand(
                         List.of("-XX:TieredStopAtLevel=1"),
                         "kafka.tools.StorageTool",
                         "format",
@@ -50,8 +50,8 @@ final class KafkaLauncher extends JarServerLauncher {
                 .awaitSuccess("formatting Kafka's folder", FORMAT_TIMEOUT);
         List<String> javaOptions = new ArrayList<>(JAVA_OPTIONS);
         javaOptions.addAll(options.javaOptions());
-        ChildProcess child = children.start(java(javaOptions, "kafka.Kafka", file));
-        return BenchServer.greeting(NAME, port, child, ReadinessHandshake.KAFKA);
+        ChildProcess child = children.start(javaCommand(javaOptions, "kafka.Kafka", file));
+        return BenchServer.withHandshake(NAME, port, child, ReadinessHandshake.KAFKA);
     }
 
     private static String settings(ServerLaunchOptions options, int port, int controllerPort) {

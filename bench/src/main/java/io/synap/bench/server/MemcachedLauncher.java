@@ -27,7 +27,7 @@ record MemcachedLauncher(ChildProcessRegistry children, Path program) implements
     @Override
     public BenchServer launch(ServerLaunchOptions options) throws IOException {
         int port = FreePort.find();
-        // It runs as root only if it is told a user; other users cannot change theirs.
+        // memcached requires --user when started as root, and ignores it otherwise.
         ProcessBuilder command = new ProcessBuilder(
                 program.toString(),
                 "--listen=127.0.0.1",
@@ -35,6 +35,6 @@ record MemcachedLauncher(ChildProcessRegistry children, Path program) implements
                 "--udp-port=0",
                 "--memory-limit=4096",
                 "--user=nobody");
-        return BenchServer.greeting(NAME, port, children.start(command), ReadinessHandshake.MEMCACHED);
+        return BenchServer.withHandshake(NAME, port, children.start(command), ReadinessHandshake.MEMCACHED);
     }
 }

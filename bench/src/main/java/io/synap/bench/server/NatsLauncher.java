@@ -56,7 +56,7 @@ public record NatsLauncher(ChildProcessRegistry children, Path program, int memb
         List<BenchServer> servers = new ArrayList<>();
         for (int i = 0; i < members; i++) {
             Path folder = Files.createDirectories(options.dataFolder().resolve("n" + i));
-            List<String> command = new ArrayList<>(command(program, options.in(folder), ports.get(i)));
+            List<String> command = new ArrayList<>(command(program, options.withDataFolder(folder), ports.get(i)));
             if (options.persistence() != BenchPersistenceMode.NONE && hasFsyncPolicy()) {
                 String interval = members > 1 || options.persistence() == BenchPersistenceMode.ALWAYS ? "always" : "1s";
                 Path file = Files.writeString(
@@ -70,10 +70,10 @@ public record NatsLauncher(ChildProcessRegistry children, Path program, int memb
                         "--cluster=nats://127.0.0.1:" + ports.get(members + i),
                         "--routes=" + routes));
             }
-            servers.add(BenchServer.greeting(
+            servers.add(BenchServer.withHandshake(
                     name(), ports.get(i), children.start(new ProcessBuilder(command)), ReadinessHandshake.NATS));
         }
-        return servers.stream().reduce(BenchServer::closedWith).orElseThrow();
+        return servers.stream().reduce(BenchServer::addCompanion).orElseThrow();
     }
 
     static List<String> command(Path program, ServerLaunchOptions options, int port) {

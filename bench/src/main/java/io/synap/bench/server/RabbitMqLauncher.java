@@ -57,26 +57,26 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
 
     @Override
     public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
-        int names = FreePort.find();
+        int epmdPort = FreePort.find();
         List<Ports> nodes = new ArrayList<>();
         for (int i = 0; i < members; i++) {
-            nodes.add(new Ports(FreePort.find(), FreePort.find(), names));
+            nodes.add(new Ports(FreePort.find(), FreePort.find(), epmdPort));
         }
-        BenchServer nameServer = startNameServer(names);
+        BenchServer nameServer = startNameServer(epmdPort);
         List<BenchServer> servers = new ArrayList<>();
         for (Ports ports : nodes) {
             Path folder = Files.createDirectories(options.dataFolder().resolve("node" + ports.amqp()));
             servers.add(start(ports, nodes, options.dataFolder(), folder));
         }
-        BenchServer first = servers.getFirst().closedWith(nameServer);
+        BenchServer first = servers.getFirst().addCompanion(nameServer);
         for (BenchServer other : servers.subList(1, members)) {
             other.awaitReady(JOIN_TIMEOUT);
-            first.closedWith(other);
+            first.addCompanion(other);
         }
         return first;
     }
 
-    /** @param home has the cookie that the nodes share */
+    /** Starts one node. @param home the folder with the Erlang cookie that all nodes share */
     private BenchServer start(Ports ports, List<Ports> nodes, Path home, Path folder) throws IOException {
         Files.writeString(folder.resolve("rabbitmq.conf"), configuration(ports, nodes));
         Files.writeString(folder.resolve("enabled_plugins"), "[].\n");
@@ -84,7 +84,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
         // Without this argument, an Erlang console would use the standard input.
         ProcessBuilder builder = new ProcessBuilder(script().toString(), "-noinput");
         builder.environment().putAll(environment(ports, home, folder));
-        return BenchServer.greeting(name(), ports.amqp(), children.start(builder), ReadinessHandshake.AMQP);
+        return BenchServer.withHandshake(name(), ports.amqp(), children.start(builder), ReadinessHandshake.AMQP);
     }
 
     /**
@@ -93,9 +93,9 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
     private BenchServer startNameServer(int port) throws IOException, InterruptedException {
         ProcessBuilder builder =
                 new ProcessBuilder(NAME_SERVER, "-address", "127.0.0.1", "-port", Integer.toString(port));
-        BenchServer names = BenchServer.greeting(NAME_SERVER, port, children.start(builder), ReadinessHandshake.NONE);
-        names.awaitReady(NAME_SERVER_TIMEOUT);
-        return names;
+        BenchServer epmd = BenchServer.withHandshake(NAME_SERVER, port, children.start(builder), ReadinessHandshake.NONE);
+        epmd.awaitReady(NAME_SERVER_TIMEOUT);
+        return epmd;
     }
 
     static String configuration(Ports ports, List<Ports> nodes) {
@@ -133,7 +133,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
         environment.put(
                 "RABBITMQ_ENABLED_PLUGINS_FILE",
                 folder.resolve("enabled_plugins").toString());
-        // Then the script becomes the server instead of waiting for it, so the server is the direct child process.
+        // Makes the script exec the server, so that the server is the direct child process.
         environment.put("RABBITMQ_ALLOW_INPUT", "true");
         return environment;
     }

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.net.Socket;
 
 /**
- * The readiness check of a server without RESP: the bytes that a client must send, and the first bytes of the
- * answer. Both texts are Latin-1. Immutable.
+ * A protocol-specific readiness check: the bytes to send, and the expected prefix of the response. Both are Latin-1.
+ * Immutable.
  */
 record ReadinessHandshake(String sent, String expected) {
     /** AMQP 0-9-1, section 4.2.2: the server answers a protocol header with a method frame, whose type is 1. */
@@ -14,7 +14,7 @@ record ReadinessHandshake(String sent, String expected) {
 
     static final ReadinessHandshake NATS = new ReadinessHandshake("", "INFO ");
 
-    /** Not PING, which Infinispan answers with another type than Redis. */
+    /** Uses DBSIZE, because Infinispan's reply to PING has a different RESP type than Redis's. */
     static final ReadinessHandshake RESP = new ReadinessHandshake("*1\r\n$6\r\nDBSIZE\r\n", ":");
 
     static final ReadinessHandshake MEMCACHED = new ReadinessHandshake("version\r\n", "VERSION ");
@@ -24,13 +24,13 @@ record ReadinessHandshake(String sent, String expected) {
 
     static final ReadinessHandshake HTTP = new ReadinessHandshake("GET / HTTP/1.0\r\n\r\n", "HTTP/1.");
 
-    /** It is enough that the server accepts connections. */
+    /** Checks only that the server accepts connections. */
     static final ReadinessHandshake NONE = new ReadinessHandshake("", "");
 
     private static final int TIMEOUT_MILLIS = 2_000;
 
-    /** False if the server accepts the connection but answers something else, or nothing. */
-    boolean heard(int port) throws IOException {
+    /** Performs the handshake, and returns whether the response has the expected prefix. */
+    boolean succeeds(int port) throws IOException {
         try (Socket socket = LoopbackSockets.socket(port)) {
             socket.setSoTimeout(TIMEOUT_MILLIS);
             return LoopbackSockets.exchange(socket, sent, expected.length()).equals(expected);

@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Redis, or a server that takes its options, with its defaults, except for persistence. Thread-safe. */
+/**
+ * Launches Redis, or a server with the same command-line options, with default settings except for persistence.
+ * Thread-safe.
+ */
 public record RedisLauncher(ChildProcessRegistry children, String name, Path program) implements BenchServerProvider {
     public static final String NAME = "redis";
     public static final String PROGRAM = "redis-server";
@@ -18,7 +21,7 @@ public record RedisLauncher(ChildProcessRegistry children, String name, Path pro
         this(children, NAME, Path.of(PROGRAM));
     }
 
-    /** It has no compiler; only its memory and the CPU's caches get warm. */
+    /** Redis has no JIT compiler, so only its memory and the CPU caches need warming. */
     @Override
     public Duration warmUp() {
         return Duration.ofMillis(500);

@@ -34,7 +34,7 @@ public final class RestartableSynapNode implements AutoCloseable {
         this.httpPort = httpPort;
     }
 
-    /** Starts all at once, because a member is ready only with the others, and waits for them. */
+    /** Starts all nodes before waiting for any, because a cluster member cannot become ready alone. */
     public static void start(List<RestartableSynapNode> nodes) throws IOException, InterruptedException {
         for (RestartableSynapNode node : nodes) {
             node.launch();
@@ -44,13 +44,13 @@ public final class RestartableSynapNode implements AutoCloseable {
         }
     }
 
-    /** Waits until one of the started nodes leads. */
-    public static RestartableSynapNode leader(List<RestartableSynapNode> nodes) throws IOException {
+    /** Waits until one of the started nodes is the leader, and returns it. */
+    public static RestartableSynapNode awaitLeader(List<RestartableSynapNode> nodes) throws IOException {
         return BenchLeaderFinder.await(nodes, node -> {
             try {
-                return node.leads();
+                return node.isLeader();
             } catch (IOException e) {
-                // A leader that was replaced closes its ports while it loads its data again.
+                // A leader that has stepped down closes its ports while it reloads its data.
                 node.requireAlive();
                 return false;
             }
@@ -71,7 +71,7 @@ public final class RestartableSynapNode implements AutoCloseable {
         return member.substring(0, member.indexOf('@'));
     }
 
-    /** Its entry in {@code cluster.nodes}. */
+    /** This node's entry in {@code cluster.nodes}. */
     public String member() {
         return member;
     }
@@ -88,8 +88,8 @@ public final class RestartableSynapNode implements AutoCloseable {
         return options.dataFolder();
     }
 
-    /** A single server always leads. */
-    public boolean leads() throws IOException {
+    /** Whether this node is the leader; always true for a standalone server. */
+    public boolean isLeader() throws IOException {
         return "master".equals(server().info("replication").get("role"));
     }
 
@@ -98,43 +98,43 @@ public final class RestartableSynapNode implements AutoCloseable {
         return Long.parseLong(Objects.requireNonNull(server().info("memory").get("used_memory")));
     }
 
-    /** Sockets count too. */
+    /** The number of open file descriptors, including sockets. */
     public long openFiles() throws IOException {
-        return entries("fd");
+        return countProcEntries("fd");
     }
 
     public long threads() throws IOException {
-        return entries("task");
+        return countProcEntries("task");
     }
 
-    private long entries(String procFolder) throws IOException {
+    private long countProcEntries(String procFolder) throws IOException {
         try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(server().pid()), procFolder))) {
             return entries.count();
         }
     }
 
     public void requireAlive() {
-        if (server().ended()) {
-            throw new MeasurementException(name() + " has ended by itself:\n" + server().lastOutput());
+        if (server().hasExited()) {
+            throw new MeasurementException(name() + " exited unexpectedly:\n" + server().lastOutput());
         }
     }
 
-    /** Those of the last lines of its log that have this level, such as {@code ERROR}. */
-    public List<String> logged(String level) {
+    /** Returns the recent log lines of this level, such as {@code ERROR}. */
+    public List<String> logLines(String level) {
         List<String> lines = process == null ? List.of() : process.lines();
         return lines.stream()
                 .filter(line -> line.contains("\"level\":\"" + level + "\""))
                 .toList();
     }
 
-    /** Sends SIGKILL, and waits for the end. */
+    /** Sends SIGKILL, and waits for the process to exit. */
     public void kill() {
         if (process != null) {
             process.kill();
         }
     }
 
-    /** Kills it, because an orderly stop of a member takes seconds and its data is not needed. */
+    /** Kills the node, because a graceful shutdown takes seconds and its data is not needed. */
     @Override
     public void close() {
         kill();

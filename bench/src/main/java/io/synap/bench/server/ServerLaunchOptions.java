@@ -22,7 +22,7 @@ public record ServerLaunchOptions(
         return new ServerLaunchOptions(persistence, dataFolder, List.of(), List.of(), List.of());
     }
 
-    ServerLaunchOptions in(Path otherFolder) {
+    ServerLaunchOptions withDataFolder(Path otherFolder) {
         return new ServerLaunchOptions(persistence, otherFolder, javaOptions, redisOptions, settings);
     }
 
@@ -36,7 +36,7 @@ public record ServerLaunchOptions(
         return new ServerLaunchOptions(persistence, dataFolder, javaOptions, List.of(options), settings);
     }
 
-    public ServerLaunchOptions withSettings(String... paths) {
-        return new ServerLaunchOptions(persistence, dataFolder, javaOptions, redisOptions, List.of(paths));
+    public ServerLaunchOptions withSettings(String... overrides) {
+        return new ServerLaunchOptions(persistence, dataFolder, javaOptions, redisOptions, List.of(overrides));
     }
 }

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Measures the time until a server's first correct answer, with a request every millisecond. Thread-safe, no state. */
+/** Measures the time until a server's first correct reply, with a request every millisecond. Thread-safe, no state. */
 public final class StartupTimeProbe {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** The request, and the correct answer. */
+    /** A command and its expected reply. */
     public record Probe(List<String> words, String expected) {
         /** Reads the value of a key. Errors such as Redis' LOADING, and nil, are retried. */
         public static Probe get(String key, String value) {
@@ -25,39 +25,39 @@ public final class StartupTimeProbe {
 
     private StartupTimeProbe() {}
 
-    /** Sends requests over one connection until the answer is correct; false if the deadline passes. */
+    /** Repeats a request until the reply is correct; returns false if the deadline passes. */
     private interface Attempt {
         boolean succeeds(long deadlineNanos) throws IOException, InterruptedException;
     }
 
-    /** Returns the {@link System#nanoTime} of the answer. */
-    public static long await(BenchServer server, Probe question, Duration timeout) throws InterruptedException {
-        String what = String.join(" ", question.words());
-        return await(server, what, timeout, deadline -> asked(server, question, deadline));
+    /** Polls the server, and returns the {@link System#nanoTime} of the first correct reply. */
+    public static long await(BenchServer server, Probe probe, Duration timeout) throws InterruptedException {
+        String description = String.join(" ", probe.words());
+        return await(server, description, timeout, deadline -> pollCommand(server, probe, deadline));
     }
 
-    static void awaitGreeting(BenchServer server, ReadinessHandshake readinessHandshake, Duration timeout)
+    static void awaitHandshake(BenchServer server, ReadinessHandshake readinessHandshake, Duration timeout)
             throws InterruptedException {
-        var _ = await(server, "a new connection", timeout, deadline -> greeted(server, readinessHandshake, deadline));
+        var _ = await(server, "a new connection", timeout, deadline -> pollHandshake(server, readinessHandshake, deadline));
     }
 
     /** Waits until the server has printed a text. */
     static void awaitOutput(BenchServer server, String text, Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!server.lastOutput().contains(text)) {
-            if (server.ended() || System.nanoTime() - deadline > 0) {
+            if (server.hasExited() || System.nanoTime() - deadline > 0) {
                 throw new MeasurementException(server.name() + " has not started:\n" + server.lastOutput());
             }
             pause();
         }
     }
 
-    private static boolean asked(BenchServer server, Probe question, long deadline)
+    private static boolean pollCommand(BenchServer server, Probe probe, long deadline)
             throws IOException, InterruptedException {
         try (BenchRespClient client = server.connect()) {
             while (System.nanoTime() < deadline) {
-                BenchRespReply reply = client.call(question.words().toArray(String[]::new));
-                if (!reply.isError() && reply.text().equals(question.expected())) {
+                BenchRespReply reply = client.call(probe.words().toArray(String[]::new));
+                if (!reply.isError() && reply.text().equals(probe.expected())) {
                     return true;
                 }
                 pause();
@@ -66,10 +66,10 @@ public final class StartupTimeProbe {
         }
     }
 
-    private static boolean greeted(BenchServer server, ReadinessHandshake readinessHandshake, long deadline)
+    private static boolean pollHandshake(BenchServer server, ReadinessHandshake readinessHandshake, long deadline)
             throws IOException, InterruptedException {
         while (System.nanoTime() < deadline) {
-            if (readinessHandshake.heard(server.port())) {
+            if (readinessHandshake.succeeds(server.port())) {
                 return true;
             }
             pause();
@@ -77,7 +77,7 @@ public final class StartupTimeProbe {
         return false;
     }
 
-    private static long await(BenchServer server, String what, Duration timeout, Attempt attempt)
+    private static long await(BenchServer server, String description, Duration timeout, Attempt attempt)
             throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (System.nanoTime() < deadline) {
@@ -86,7 +86,7 @@ public final class StartupTimeProbe {
                     return System.nanoTime();
                 }
             } catch (IOException e) {
-                if (server.ended()) {
+                if (server.hasExited()) {
                     throw new MeasurementException(
                             server.name() + " ended before it answered:\n" + server.lastOutput(), e);
                 }
@@ -94,7 +94,7 @@ public final class StartupTimeProbe {
             }
         }
         throw new MeasurementException(
-                server.name() + " returned no correct answer to " + what + " within " + timeout.toSeconds() + " s");
+                server.name() + " returned no correct answer to " + description + " within " + timeout.toSeconds() + " s");
     }
 
     private static void pause() throws InterruptedException {

@@ -16,16 +16,16 @@ public record SynapClusterLauncher(ChildProcessRegistry children, Path home, Lis
 
     @Override
     public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
-        List<RestartableSynapNode> nodes = new SynapLauncher(children, home, settings).nodes(options, "n", members);
+        List<RestartableSynapNode> nodes = new SynapLauncher(children, home, settings).createNodes(options, "n", members);
         RestartableSynapNode.start(nodes);
-        RestartableSynapNode leader = RestartableSynapNode.leader(nodes);
+        RestartableSynapNode leader = RestartableSynapNode.awaitLeader(nodes);
         nodes.stream()
                 .filter(node -> !node.equals(leader))
-                .forEach(node -> leader.server().closedWith(node.server()));
+                .forEach(node -> leader.server().addCompanion(node.server()));
         return leader.server();
     }
 
-    /** Each member compiles the same code, and they share the cores. */
+    /** The warm-up is long, because every member JIT-compiles the same code on shared cores. */
     @Override
     public Duration warmUp() {
         return Duration.ofMinutes(2);

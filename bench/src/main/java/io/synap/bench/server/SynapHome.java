@@ -16,23 +16,23 @@ public final class SynapHome {
     private SynapHome() {}
 
     public static Optional<Path> find() {
-        Optional<String> given = Optional.ofNullable(System.getProperty(NAME))
+        Optional<String> configured = Optional.ofNullable(System.getProperty(NAME))
                 .or(() -> Optional.ofNullable(System.getenv(NAME)))
                 .filter(folder -> !folder.isEmpty());
-        return given.isPresent()
-                ? given.map(Path::of).filter(SynapHome::hasLauncher)
-                : above(program()).filter(SynapHome::hasLauncher).findFirst();
+        return configured.isPresent()
+                ? configured.map(Path::of).filter(SynapHome::hasLauncher)
+                : ancestors(codeLocation()).filter(SynapHome::hasLauncher).findFirst();
     }
 
     /** The folder of the launcher in a checkout or in an unpacked package. */
-    public static Optional<Path> in(Path build) {
+    public static Optional<Path> findIn(Path build) {
         Path folder = build.toAbsolutePath().normalize();
         return Stream.of(folder, folder.resolve("bin"))
                 .filter(SynapHome::hasLauncher)
                 .findFirst();
     }
 
-    private static Path program() {
+    private static Path codeLocation() {
         try {
             return Path.of(SynapHome.class
                     .getProtectionDomain()
@@ -44,9 +44,9 @@ public final class SynapHome {
         }
     }
 
-    static Stream<Path> above(Path place) {
+    static Stream<Path> ancestors(Path path) {
         return Stream.iterate(
-                        Optional.ofNullable(place.getParent()), Optional::isPresent, at -> at.map(Path::getParent))
+                        Optional.ofNullable(path.getParent()), Optional::isPresent, at -> at.map(Path::getParent))
                 .flatMap(Optional::stream);
     }
 

@@ -20,16 +20,16 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
         implements BenchServerProvider {
     public static final String NAME = "synap";
 
-    /** The launcher of single nodes with the build and the settings of a source that starts Synap. */
-    public static SynapLauncher of(BenchServerProvider ours) {
-        return ours instanceof SynapClusterLauncher cluster
+    /** Returns a single-node launcher with the build and settings of the given Synap provider. */
+    public static SynapLauncher of(BenchServerProvider provider) {
+        return provider instanceof SynapClusterLauncher cluster
                 ? new SynapLauncher(cluster.children(), cluster.home(), cluster.settings())
-                : (SynapLauncher) ours;
+                : (SynapLauncher) provider;
     }
 
-    SynapLauncher with(List<String> more) {
+    SynapLauncher withSettings(List<String> extraSettings) {
         return new SynapLauncher(
-                children, home, Stream.concat(settings.stream(), more.stream()).toList());
+                children, home, Stream.concat(settings.stream(), extraSettings.stream()).toList());
     }
 
     @Override
@@ -44,8 +44,11 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
         return BenchServer.started(NAME, port, httpPort, start(options, port, httpPort));
     }
 
-    /** A single server or the members of a cluster, not yet started. Each has a folder of its name in the given one. */
-    public List<RestartableSynapNode> nodes(ServerLaunchOptions options, String prefix, int count) throws IOException {
+    /**
+     * Creates a standalone node or the members of a cluster, without starting them. Each gets a subfolder of the data
+     * folder.
+     */
+    public List<RestartableSynapNode> createNodes(ServerLaunchOptions options, String prefix, int count) throws IOException {
         Iterator<Integer> ports = FreePort.find(3 * count).iterator();
         List<String> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -53,18 +56,18 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
         }
         List<RestartableSynapNode> nodes = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            List<String> own = new ArrayList<>(settings);
+            List<String> nodeSettings = new ArrayList<>(settings);
             if (count > 1) {
-                own.addAll(List.of(
+                nodeSettings.addAll(List.of(
                         "cluster.enabled=true",
                         "cluster.node=" + prefix + i,
                         "cluster.nodes=[" + String.join(",", members) + "]",
                         "replication.port=0"));
             }
             ServerLaunchOptions inFolder =
-                    options.in(Files.createDirectories(options.dataFolder().resolve(prefix + i)));
+                    options.withDataFolder(Files.createDirectories(options.dataFolder().resolve(prefix + i)));
             nodes.add(new RestartableSynapNode(
-                    new SynapLauncher(children, home, own), inFolder, members.get(i), ports.next(), ports.next()));
+                    new SynapLauncher(children, home, nodeSettings), inFolder, members.get(i), ports.next(), ports.next()));
         }
         return nodes;
     }
@@ -90,7 +93,7 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
                 Integer.toString(port)));
         Path config = home.resolve("config.yml");
         if (Files.exists(config) && !SynapHome.find().equals(Optional.of(home))) {
-            // Another build would refuse the settings that only this checkout's file has.
+            // Another build uses its own config file, because it would reject settings that only this checkout knows.
             command.addAll(List.of("--config", config.toString()));
         }
         for (String setting : options.persistence().settings()) {

@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * The numbered writes of one client, until each was found again. A write that was acknowledged and is not found is a
- * fault, unless the server has not promised to keep it. One without an answer may exist or not. Thread-safe, for one
- * writer.
+ * Detects lost writes. It numbers the writes of one client, and tracks each acknowledged write until it is read back or
+ * delivered. An acknowledged write that is missing is a fault, unless a {@link LossExemption} covers it. An
+ * unacknowledged write may or may not exist. Thread-safe, for one writer.
  */
 final class AckedWriteVerifier {
     static final int PADDING_MAX = 400;
@@ -38,13 +38,15 @@ final class AckedWriteVerifier {
     private final int paddingMax;
     private final LossExemption exemption;
     private final SoakFindings findings;
-    private final NavigableMap<Long, Entry> open = new TreeMap<>();
+    private final NavigableMap<Long, Entry> unverified = new TreeMap<>();
 
-    private long written;
-    private long highestFound = -1;
+    private long writeCount;
+    private long highestVerified = -1;
 
-    /** A consumer can receive a write before its writer has the answer. */
-    private boolean lastFound;
+    /**
+     * Whether the latest write was already seen. A consumer can receive it before the writer gets the acknowledgement.
+     */
+    private boolean latestSeen;
 
     AckedWriteVerifier(String name, long seed, LossExemption exemption, SoakFindings findings) {
         this(name, seed, name, PADDING_MAX, exemption, findings);
@@ -60,12 +62,12 @@ final class AckedWriteVerifier {
         this.findings = findings;
     }
 
-    /** A verifier without writes, which expects the values of this writer. */
+    /** Creates an empty verifier that expects the values generated for the given writer. */
     AckedWriteVerifier withValues(String writer, int paddingMax) {
         return new AckedWriteVerifier(name, seed, writer, paddingMax, exemption, findings);
     }
 
-    /** The value of a write: its number, and letters that follow from the number and the seed. */
+    /** Generates the value of a write: its number, followed by letters derived from the number and the seed. */
     String value(long number) {
         SplittableRandom random = new SplittableRandom(seed * 31 + ((long) writer.hashCode() << 32) + number);
         StringBuilder text = new StringBuilder().append(number).append(' ');
@@ -78,53 +80,53 @@ final class AckedWriteVerifier {
     }
 
     /** The number of the next write. */
-    synchronized long written() {
-        return written;
+    synchronized long writeCount() {
+        return writeCount;
     }
 
     void write(Write write) throws IOException, InterruptedException {
         long number;
         synchronized (this) {
-            number = written++;
-            lastFound = false;
+            number = writeCount++;
+            latestSeen = false;
         }
         long sentNanos = System.nanoTime();
         write.send(number, value(number));
         synchronized (this) {
-            if (lastFound) {
+            if (latestSeen) {
                 findings.add(Kind.VERIFIED);
             } else {
-                open.put(number, new Entry(sentNanos, System.nanoTime()));
+                unverified.put(number, new Entry(sentNanos, System.nanoTime()));
             }
         }
     }
 
-    /** Looks for a write that was acknowledged to another verifier. */
+    /** Starts tracking a write that was acknowledged through another verifier. */
     synchronized void expect(long number) {
         long now = System.nanoTime();
-        open.put(number, new Entry(now, now));
+        unverified.put(number, new Entry(now, now));
     }
 
-    /** A consumer has received this value, perhaps not for the first time. */
-    void received(String value) {
+    /** Records a delivery, which may be a duplicate. */
+    void onDelivery(String value) {
         if (value.matches("\\d{1,18} [a-z]+") && value.equals(value(number(value)))) {
-            found(number(value));
+            markVerified(number(value));
         } else {
-            String shown = value.substring(0, Math.min(value.length(), PADDING_MAX));
-            findings.fault(Kind.ERROR, name + ": received a value that was never written: " + shown);
+            String excerpt = value.substring(0, Math.min(value.length(), PADDING_MAX));
+            findings.fault(Kind.ERROR, name + ": received a value that was never written: " + excerpt);
         }
     }
 
-    synchronized void found(long number) {
-        lastFound |= number == written - 1;
-        highestFound = Math.max(highestFound, number);
-        if (open.remove(number) != null) {
+    synchronized void markVerified(long number) {
+        latestSeen |= number == writeCount - 1;
+        highestVerified = Math.max(highestVerified, number);
+        if (unverified.remove(number) != null) {
             findings.add(Kind.VERIFIED);
         }
     }
 
-    synchronized void missing(long number) {
-        Entry entry = open.remove(number);
+    synchronized void markMissing(long number) {
+        Entry entry = unverified.remove(number);
         if (entry != null && exemption.covers(entry.sentNanos(), entry.acknowledgedNanos())) {
             findings.add(Kind.EXCUSED);
         } else if (entry != null) {
@@ -132,44 +134,47 @@ final class AckedWriteVerifier {
         }
     }
 
-    /** The consumer was told that the writes between these two, which it has received in turn, are missing. */
-    synchronized void reportedMissing(long after, long before) {
-        Map<Long, Entry> skipped = open.subMap(after, false, Math.max(after, before), false);
+    /** Excuses the writes between two consecutive deliveries, because the consumer was notified of the gap. */
+    synchronized void excuseGap(long after, long before) {
+        Map<Long, Entry> skipped = unverified.subMap(after, false, Math.max(after, before), false);
         skipped.forEach((_, _) -> findings.add(Kind.EXCUSED));
         skipped.clear();
     }
 
     /**
-     * Gives up the writes that were acknowledged before this time, and that the consumer has passed by this many. Time
-     * alone proves nothing while the servers are away or the consumer is behind.
+     * Marks writes as missing if they were acknowledged before this time and the consumer is at least {@code leadMin}
+     * writes past them. Age alone proves nothing during an outage or consumer lag.
      */
-    synchronized void missingBefore(long nanos, int passed) {
-        for (Map.Entry<Long, Entry> first = open.firstEntry();
+    synchronized void markMissingBefore(long nanos, int leadMin) {
+        for (Map.Entry<Long, Entry> first = unverified.firstEntry();
                 first != null
-                        && first.getKey() <= highestFound - passed
+                        && first.getKey() <= highestVerified - leadMin
                         && first.getValue().acknowledgedNanos() - nanos <= 0;
-                first = open.firstEntry()) {
-            missing(first.getKey());
+                first = unverified.firstEntry()) {
+            markMissing(first.getKey());
         }
     }
 
-    /** Ends the search. The writes after the last one that has arrived are a fault too, but may still be stored. */
+    /**
+     * Ends verification. Undelivered writes after the last delivered one count as an error rather than a loss, because
+     * they may still be stored.
+     */
     synchronized void end() {
-        missingBefore(System.nanoTime(), 1);
-        long waiting = open.keySet().stream().filter(this::expects).count();
-        if (waiting > 0) {
-            findings.fault(Kind.ERROR, name + ": the consumer has not received the last writes: " + waiting);
+        markMissingBefore(System.nanoTime(), 1);
+        long undelivered = unverified.keySet().stream().filter(this::expects).count();
+        if (undelivered > 0) {
+            findings.fault(Kind.ERROR, name + ": the consumer has not received the last writes: " + undelivered);
         }
     }
 
-    /** The acknowledged writes that were not found yet. */
-    synchronized List<Long> open() {
-        return List.copyOf(open.keySet());
+    /** The numbers of the acknowledged writes that are not verified yet. */
+    synchronized List<Long> unverified() {
+        return List.copyOf(unverified.keySet());
     }
 
-    /** Whether this write is still looked for, and must exist. */
+    /** Whether this write is unverified and not exempt from the loss check. */
     synchronized boolean expects(long number) {
-        Entry entry = open.get(number);
+        Entry entry = unverified.get(number);
         return entry != null && !exemption.covers(entry.sentNanos(), entry.acknowledgedNanos());
     }
 }

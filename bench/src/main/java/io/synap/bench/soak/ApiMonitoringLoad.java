@@ -11,8 +11,8 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
- * Records of requests, which must add up in the window of each minute and over the whole run. A batch without an answer
- * may count or not. Confined to its runner's thread.
+ * Sends API monitoring records, and verifies the server's request counts per minute and over the whole run. An
+ * unacknowledged batch may or may not be counted. Confined to its runner's thread.
  */
 final class ApiMonitoringLoad implements SoakLoad {
     static final int BATCH = 40;
@@ -26,7 +26,7 @@ final class ApiMonitoringLoad implements SoakLoad {
         void send(String records) throws IOException, InterruptedException;
     }
 
-    /** Asks the server how many requests its windows have between two minutes. */
+    /** Queries the server's aggregated request count between two minute boundaries. */
     @FunctionalInterface
     interface Sum {
         long between(long fromMillis, long toMillis);
@@ -35,8 +35,8 @@ final class ApiMonitoringLoad implements SoakLoad {
     private record Sent(long acknowledged, long unanswered) {
         static final Sent NONE = new Sent(0, 0);
 
-        Sent plus(Sent more) {
-            return new Sent(acknowledged + more.acknowledged, unanswered + more.unanswered);
+        Sent plus(Sent other) {
+            return new Sent(acknowledged + other.acknowledged, unanswered + other.unanswered);
         }
     }
 
@@ -45,8 +45,8 @@ final class ApiMonitoringLoad implements SoakLoad {
     private final InstantSource clock;
     private final SoakFindings findings;
 
-    /** One entry for each minute of the run. */
-    private final NavigableMap<Long, Sent> minutes = new TreeMap<>();
+    /** The number of records sent in each minute of the run. */
+    private final NavigableMap<Long, Sent> sentByMinute = new TreeMap<>();
 
     private long checkedMinute;
 
@@ -57,11 +57,11 @@ final class ApiMonitoringLoad implements SoakLoad {
         this.findings = findings;
     }
 
-    /** One request of each batch fails. */
+    /** Sends a batch in which one record has status 500, and checks the minutes that are old enough. */
     @Override
     public void step() throws IOException, InterruptedException {
         send(BATCH, 1);
-        checkBefore(clock.millis() - MINUTE_MILLIS - DeliveryCheckedLoad.PATIENCE.toMillis());
+        checkBefore(clock.millis() - MINUTE_MILLIS - DeliveryCheckedLoad.DELIVERY_TIMEOUT.toMillis());
     }
 
     void send(int count, int failing) throws IOException, InterruptedException {
@@ -79,7 +79,7 @@ final class ApiMonitoringLoad implements SoakLoad {
             sent = Sent.NONE;
             throw e;
         } finally {
-            minutes.merge(now - now % MINUTE_MILLIS, sent, Sent::plus);
+            sentByMinute.merge(now - now % MINUTE_MILLIS, sent, Sent::plus);
         }
     }
 
@@ -87,19 +87,19 @@ final class ApiMonitoringLoad implements SoakLoad {
     public void finish() throws IOException, InterruptedException {
         // The batches are rolled up in order, so this minute is complete last.
         send(BATCH, 1);
-        long last = minutes.lastKey();
+        long last = sentByMinute.lastKey();
         long end = last + MINUTE_MILLIS;
         DeliveryCheckedLoad.await(
                 () -> sum.between(last, end) >= sent(last, end).acknowledged());
         checkBefore(end);
-        // This reads the windows that are closed, and those of hours.
-        var _ = check(minutes.firstKey(), end);
+        // The check over the whole run also covers closed windows and hourly rollups.
+        var _ = check(sentByMinute.firstKey(), end);
     }
 
     private void checkBefore(long millis) {
-        for (Long minute = minutes.higherKey(checkedMinute);
+        for (Long minute = sentByMinute.higherKey(checkedMinute);
                 minute != null && minute < millis;
-                minute = minutes.higherKey(minute)) {
+                minute = sentByMinute.higherKey(minute)) {
             findings.add(Kind.REQUEST, check(minute, minute + MINUTE_MILLIS));
             checkedMinute = minute;
         }
@@ -125,6 +125,6 @@ final class ApiMonitoringLoad implements SoakLoad {
     }
 
     private Sent sent(long from, long to) {
-        return minutes.subMap(from, to).values().stream().reduce(Sent.NONE, Sent::plus);
+        return sentByMinute.subMap(from, to).values().stream().reduce(Sent.NONE, Sent::plus);
     }
 }

@@ -11,7 +11,7 @@ final class DataFolderUsage {
 
     private DataFolderUsage() {}
 
-    /** A file that the server removes meanwhile counts as empty. */
+    /** Measures the folder. A file that the server deletes during the scan counts as empty. */
     static Map<LeakGauge, Double> of(Path folder) {
         Map<LeakGauge, Double> values = new EnumMap<>(LeakGauge.class);
         File[] entries = folder.toFile().listFiles();
@@ -32,10 +32,10 @@ final class DataFolderUsage {
     }
 
     private static void add(Map<LeakGauge, Double> values, File file, LeakGauge size, LeakGauge count) {
-        File[] inside = file.listFiles();
-        values.merge(size, inside == null ? file.length() / MIB : 0, Double::sum);
-        values.merge(count, inside == null ? 1.0 : 0, Double::sum);
-        for (File each : inside == null ? new File[0] : inside) {
+        File[] children = file.listFiles();
+        values.merge(size, children == null ? file.length() / MIB : 0, Double::sum);
+        values.merge(count, children == null ? 1.0 : 0, Double::sum);
+        for (File each : children == null ? new File[0] : children) {
             add(values, each, size, count);
         }
     }

@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The writes of one publisher, each of which all subscribers must receive. Confined to the publisher's thread.
+ * Verifies that every subscriber receives every write of one publisher. Confined to the publisher's thread.
  *
- * @param subscribers a verifier for each, all with the same values
+ * @param subscribers one verifier per subscriber, all expecting the same values
  */
 record FanOutVerifier(List<AckedWriteVerifier> subscribers) {
-    /** Sends the write once. */
+    /** Sends the write once, nested through all verifiers so that each tracks it. */
     void write(AckedWriteVerifier.Write write) throws IOException, InterruptedException {
         AckedWriteVerifier.Write nested = write;
         for (AckedWriteVerifier subscriber : subscribers.subList(1, subscribers.size())) {
@@ -22,7 +22,7 @@ record FanOutVerifier(List<AckedWriteVerifier> subscribers) {
     /** Waits until each subscriber has received the last writes. */
     void end() throws InterruptedException {
         DeliveryCheckedLoad.await(
-                () -> subscribers.stream().allMatch(each -> each.open().stream().noneMatch(each::expects)));
+                () -> subscribers.stream().allMatch(each -> each.unverified().stream().noneMatch(each::expects)));
         subscribers.forEach(AckedWriteVerifier::end);
     }
 

@@ -10,14 +10,16 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The steps of one load on a fixed schedule. A step that is late begins at once, and its time counts from the schedule.
- * Confined to the thread that runs it.
+ * Runs the steps of one load on a fixed schedule. A late step starts at once, and its latency counts from the scheduled
+ * time. Confined to the thread that runs it.
  *
- * @param timed whether the times of its steps are recorded
+ * @param timed whether step latencies are recorded
  */
 record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, SoakLoad load) {
-    /** Without this limit, all steps that a kill has delayed would hit the server while it starts. */
-    private static final long BEHIND_NANOS_MAX = Duration.ofSeconds(2).toNanos();
+    /**
+     * Steps that lag more than this are skipped. Otherwise the backlog from a kill would flood the restarting server.
+     */
+    private static final long LAG_NANOS_MAX = Duration.ofSeconds(2).toNanos();
 
     /** On a busy machine, this many steps and a hundredth of all may fail without a kill. */
     private static final int FAILURES_TOLERATED = 3;
@@ -28,12 +30,12 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
         Map<Kind, Long> outcomes = new EnumMap<>(Kind.class);
         try {
             while (!end.await(schedule.nextNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                if (System.nanoTime() - schedule.nextNanos() > BEHIND_NANOS_MAX) {
+                if (System.nanoTime() - schedule.nextNanos() > LAG_NANOS_MAX) {
                     run.findings().add(Kind.SKIPPED);
                 } else {
                     outcomes.merge(step(run, schedule.nextNanos()), 1L, Long::sum);
                 }
-                recordTime(run, schedule.nextNanos());
+                recordLatency(run, schedule.nextNanos());
                 schedule.issue();
             }
             long failures = outcomes.getOrDefault(Kind.FAILED, 0L);
@@ -56,7 +58,7 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
         } catch (IOException | RuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
-            } else if (run.outages().disturbed(dueNanos, System.nanoTime())) {
+            } else if (run.outages().overlapsOutage(dueNanos, System.nanoTime())) {
                 run.findings().add(Kind.INTERRUPTED);
                 return Kind.INTERRUPTED;
             }
@@ -71,10 +73,10 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
     }
 
     /** A skipped step counts with its delay. Otherwise a long stall would look like a short one. */
-    private void recordTime(SoakContext run, long dueNanos) {
+    private void recordLatency(SoakContext run, long dueNanos) {
         if (timed) {
             long now = System.nanoTime();
-            run.latencies().record(family, dueNanos, now, run.outages().disturbed(dueNanos, now));
+            run.latencies().record(family, dueNanos, now, run.outages().overlapsOutage(dueNanos, now));
         }
     }
 }

@@ -6,26 +6,29 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A gauge's drift: the medians of the first, the middle and the last third of its samples. Medians ignore
- * spikes, and three of them tell a leak, which goes on, from a single step. Immutable.
+ * A gauge's drift: the medians of the first, middle and last third of its samples. Medians ignore spikes, and three of
+ * them distinguish a continuing leak from a one-time jump. Immutable.
  *
  * @param noise the standard error of the difference of two such medians
  */
 record GaugeDrift(LeakGauge gauge, double first, double middle, double last, double noise) {
     static final int SAMPLES_MIN = 12;
 
-    /** Makes the median distance of two samples the standard deviation of one, if the noise is normal. */
-    private static final double DEVIATION_PER_DISTANCE = 1.048;
+    /**
+     * Converts the median absolute deviation of successive differences to the standard deviation of a sample, assuming
+     * normal noise (1.4826 / sqrt(2)).
+     */
+    private static final double MAD_TO_SIGMA = 1.048;
 
     /** The standard error of a median is this many times that of a mean. */
     private static final double MEDIAN_ERROR = 1.253;
 
-    private static final double ERRORS_MIN = 4;
+    private static final double STANDARD_ERRORS_MIN = 4;
 
-    /** A leak has about half of its growth between any two thirds. */
-    private static final double PART_MIN = 0.25;
+    /** The minimum share of the total growth between each two adjacent thirds. A steady leak has about half. */
+    private static final double GROWTH_SHARE_MIN = 0.25;
 
-    /** Empty if there are too few samples. */
+    /** Computes the drift; empty if there are too few samples. */
     static Optional<GaugeDrift> of(LeakGauge gauge, List<Double> samples) {
         int size = samples.size();
         if (size < SAMPLES_MIN) {
@@ -36,7 +39,7 @@ record GaugeDrift(LeakGauge gauge, double first, double middle, double last, dou
                 .mapToObj(i -> samples.get(i) - samples.get(i - 1))
                 .toList();
         double slope = median(changes);
-        double deviation = DEVIATION_PER_DISTANCE
+        double deviation = MAD_TO_SIGMA
                 * median(changes.stream().map(each -> Math.abs(each - slope)).toList());
         return Optional.of(new GaugeDrift(
                 gauge,
@@ -46,7 +49,7 @@ record GaugeDrift(LeakGauge gauge, double first, double middle, double last, dou
                 MEDIAN_ERROR * deviation * Math.sqrt(2.0 / third)));
     }
 
-    /** It is one of the samples. The mean of two could lie in the middle of a step. */
+    /** Uses the nearest-rank median, because an interpolated one could fall in the middle of a jump. */
     private static double median(List<Double> samples) {
         return new BenchSamples(samples).quantile(0.5).orElseThrow();
     }
@@ -55,9 +58,13 @@ record GaugeDrift(LeakGauge gauge, double first, double middle, double last, dou
         return last - first;
     }
 
-    /** @param member whether the servers are members of a cluster */
-    boolean grows(boolean member) {
-        return growth() > Math.max(gauge.allowance(first, member), ERRORS_MIN * noise)
-                && Math.min(middle - first, last - middle) >= PART_MIN * growth();
+    /**
+     * Whether the growth is continuous, and exceeds both the allowance and the noise.
+     *
+     * @param clustered whether the servers form a cluster
+     */
+    boolean indicatesLeak(boolean clustered) {
+        return growth() > Math.max(gauge.allowance(first, clustered), STANDARD_ERRORS_MIN * noise)
+                && Math.min(middle - first, last - middle) >= GROWTH_SHARE_MIN * growth();
     }
 }

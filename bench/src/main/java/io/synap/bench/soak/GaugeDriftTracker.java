@@ -10,14 +10,15 @@ import java.util.Optional;
 /** The samples of a run, and their drift. Confined to the measuring thread. */
 final class GaugeDriftTracker {
     /**
-     * The gauges of a node, or of the clients, at one moment.
+     * The gauge values of a node, or of the clients, at one moment.
      *
-     * @param line the node, or the clients
-     * @param stretch samples are compared only within one process in one role; empty if this one is not judged
+     * @param line the chart series: a node name, or the clients
+     * @param stretch the period within which samples are comparable, such as one process in one role; empty to
+     *     exclude the sample from leak detection
      */
     record Sample(double minutes, String line, Optional<String> stretch, Map<LeakGauge, Double> values) {}
 
-    /** The drift of one gauge in one stretch. */
+    /** The drift of one gauge in one period. */
     record PeriodDrift(String stretch, GaugeDrift drift) {}
 
     private final List<Sample> samples = new ArrayList<>();
@@ -26,21 +27,21 @@ final class GaugeDriftTracker {
         samples.add(sample);
     }
 
-    /** One for each stretch that has enough samples. */
-    List<PeriodDrift> judge(LeakGauge gauge) {
-        Map<String, List<Double>> stretches = new LinkedHashMap<>();
+    /** Returns the gauge's drift in each period that has enough samples. */
+    List<PeriodDrift> drifts(LeakGauge gauge) {
+        Map<String, List<Double>> samplesByPeriod = new LinkedHashMap<>();
         for (Sample sample : samples) {
             Double value = sample.values().get(gauge);
             if (value != null && sample.stretch().isPresent()) {
-                stretches
+                samplesByPeriod
                         .computeIfAbsent(sample.stretch().get(), _ -> new ArrayList<>())
                         .add(value);
             }
         }
-        List<PeriodDrift> judged = new ArrayList<>();
-        stretches.forEach((stretch, values) ->
-                GaugeDrift.of(gauge, values).ifPresent(drift -> judged.add(new PeriodDrift(stretch, drift))));
-        return judged;
+        List<PeriodDrift> drifts = new ArrayList<>();
+        samplesByPeriod.forEach((stretch, values) ->
+                GaugeDrift.of(gauge, values).ifPresent(drift -> drifts.add(new PeriodDrift(stretch, drift))));
+        return drifts;
     }
 
     LineChartData curve(LeakGauge gauge) {

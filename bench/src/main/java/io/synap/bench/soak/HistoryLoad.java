@@ -25,18 +25,24 @@ import java.util.concurrent.TimeoutException;
 final class HistoryLoad {
     static final String ROOM = "history";
 
-    /** With the size of the values, 48 KB a second at any rate. That also fills the Raft log within the warm-up. */
+    /** Writes about 48 KB per second regardless of {@code --rate}, which also fills the Raft log within the warm-up. */
     static final double STEPS_PER_SECOND = 4;
 
     static final int PADDING_MAX = 24_000;
 
-    /** Three members replay in turn, each before the events since its last replay leave {@link #READ_BACK}. */
+    /**
+     * Replays rotate over three members, often enough that each member's replays of the last {@link #READ_BACK} events
+     * overlap.
+     */
     static final double REPLAYS_PER_SECOND = 1 / 20.0;
 
     private static final long MEMORY_BYTES = 256 << 10;
-    private static final int EVENTS_KEPT = 1_200;
+    private static final int RETAINED_EVENTS = 1_200;
 
-    /** About 4 MB, which is more than the room's memory and the read cache. */
+    /**
+     * The distance in events at which writes are read back: about 4 MB, which exceeds the room's memory and the read
+     * cache.
+     */
     private static final int READ_BACK = 360;
 
     private static final String CACHE_MISSES = "synap_history_cache_reads_total{result=\"miss\"}";
@@ -51,7 +57,7 @@ final class HistoryLoad {
     HistoryLoad(SoakContext run, SynapClient client) {
         this.run = run;
         rooms = client.rooms().blocking();
-        rooms.create(ROOM, RoomSettings.unchanged().keepEvents(EVENTS_KEPT), MEMORY_BYTES);
+        rooms.create(ROOM, RoomSettings.unchanged().keepEvents(RETAINED_EVENTS), MEMORY_BYTES);
         verifier = run.verifier(ROOM).withValues(ROOM, PADDING_MAX);
     }
 
@@ -95,11 +101,11 @@ final class HistoryLoad {
     /** Each step subscribes at an old offset on the next node, which serves the subscription from its own files. */
     SoakLoad replays() {
         return new SoakLoad() {
-            private long turn;
+            private long nodeIndex;
 
             @Override
             public void step() throws IOException, InterruptedException {
-                replay(turn++);
+                replay(nodeIndex++);
             }
 
             @Override
@@ -112,19 +118,19 @@ final class HistoryLoad {
         };
     }
 
-    private void replay(long turn) throws IOException, InterruptedException {
+    private void replay(long nodeIndex) throws IOException, InterruptedException {
         NavigableMap<Long, Long> expected = acknowledged();
         if (expected.isEmpty()) {
             return;
         }
-        String name = ROOM + " replayed on " + run.node(turn).name();
+        String name = ROOM + " replayed on " + run.node(nodeIndex).name();
         AckedWriteVerifier replayed = run.verifier(name).withValues(ROOM, PADDING_MAX);
         expected.keySet().forEach(replayed::expect);
         RoomSequenceCheck check = new RoomSequenceCheck(run, name, replayed);
         Map.Entry<Long, Long> last = expected.lastEntry();
         From first = From.offset(expected.firstEntry().getValue());
         CompletableFuture<Void> done = new CompletableFuture<>();
-        try (SynapClient client = run.connectOnlyTo(turn);
+        try (SynapClient client = run.connectOnlyTo(nodeIndex);
                 Listening listening = Live.forEach(client.rooms().follow(ROOM, first), item -> {
                     check.accept(item);
                     if (item instanceof RoomItem.Event<String> event
@@ -137,12 +143,12 @@ final class HistoryLoad {
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException(name + ": " + e, e);
         }
-        replayed.open().forEach(replayed::missing);
+        replayed.unverified().forEach(replayed::markMissing);
     }
 
-    /** Otherwise a run that seals nothing would pass. */
+    /** Checks that the node has read from a history file. Without this check, a run that seals nothing would pass. */
     private void requireDiskReads(RestartableSynapNode node) throws IOException {
-        if (verifier.written() >= READ_BACK && node.server().metric(CACHE_MISSES) == 0) {
+        if (verifier.writeCount() >= READ_BACK && node.server().metric(CACHE_MISSES) == 0) {
             run.findings().fault(Kind.ERROR, node.name() + " has read no event from a history file");
         }
     }

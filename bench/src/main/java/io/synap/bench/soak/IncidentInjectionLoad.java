@@ -7,16 +7,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * An ordinary load with injected incidents. The alert of its rule must fire once in each incident and end once, and
- * must not fire between them. Thread-safe, for one runner.
+ * A background load with injected incidents. The rule's alert must fire and resolve exactly once per incident, and must
+ * not fire between incidents. Thread-safe, for one runner.
  */
 final class IncidentInjectionLoad implements SoakLoad {
     /** With a kill every four minutes, every third incident begins two seconds before the leader is killed. */
-    static final Duration FIRST = Duration.ofSeconds(78);
+    static final Duration FIRST_INCIDENT_DELAY = Duration.ofSeconds(78);
 
-    static final Duration EVERY = Duration.ofSeconds(160);
+    static final Duration INCIDENT_INTERVAL = Duration.ofSeconds(160);
 
-    /** A rule on requests covers up to two minutes. */
+    /** The longest expected alert duration: a rule on requests looks back up to two minutes. */
     private static final Duration ALERT_MAX = Duration.ofMinutes(2);
 
     private enum State {
@@ -26,7 +26,7 @@ final class IncidentInjectionLoad implements SoakLoad {
     }
 
     private final String rule;
-    private final SoakLoad ordinary;
+    private final SoakLoad background;
     private final SoakLoad burst;
     private final InstantSource clock;
     private final SoakFindings findings;
@@ -37,21 +37,21 @@ final class IncidentInjectionLoad implements SoakLoad {
     private boolean acknowledged = true;
     private State state = State.QUIET;
 
-    /** @param burst one step of it makes the rule fire */
+    /** Creates the load. @param burst a load that triggers the rule with a single step */
     IncidentInjectionLoad(
             String rule,
-            SoakLoad ordinary,
+            SoakLoad background,
             SoakLoad burst,
             Duration length,
             InstantSource clock,
             SoakFindings findings) {
         this.rule = rule;
-        this.ordinary = ordinary;
+        this.background = background;
         this.burst = burst;
         this.clock = clock;
         this.findings = findings;
         injectedAt = clock.instant();
-        due = injectedAt.plus(FIRST);
+        due = injectedAt.plus(FIRST_INCIDENT_DELAY);
         lastStart = injectedAt.plus(length).minus(ALERT_MAX);
     }
 
@@ -61,20 +61,20 @@ final class IncidentInjectionLoad implements SoakLoad {
             burst.step();
             markInjected();
         }
-        ordinary.step();
+        background.step();
     }
 
-    /** A burst without an answer is sent again, unless its alert shows that it has arrived. */
+    /** An unacknowledged burst is resent, unless its alert has already fired. */
     private synchronized boolean needsBurst() {
         Instant now = clock.instant();
-        if (acknowledged && now.isAfter(injectedAt.plus(ALERT_MAX).plus(DeliveryCheckedLoad.PATIENCE))) {
-            giveUp();
+        if (acknowledged && now.isAfter(injectedAt.plus(ALERT_MAX).plus(DeliveryCheckedLoad.DELIVERY_TIMEOUT))) {
+            failIfUnresolved();
         }
         if (state == State.QUIET && !now.isBefore(due) && now.isBefore(lastStart)) {
             state = State.PLANTED;
             acknowledged = false;
             injectedAt = now;
-            due = due.plus(EVERY);
+            due = due.plus(INCIDENT_INTERVAL);
         }
         return !acknowledged;
     }
@@ -83,8 +83,8 @@ final class IncidentInjectionLoad implements SoakLoad {
         acknowledged = true;
     }
 
-    /** To be called once for each id of a notification, in their order. */
-    synchronized void notified(boolean firing) {
+    /** Handles an alert notification. Must be called once per notification id, in order. */
+    synchronized void onNotification(boolean firing) {
         if (firing && state == State.PLANTED) {
             state = State.FIRING;
             acknowledged = true;
@@ -101,15 +101,15 @@ final class IncidentInjectionLoad implements SoakLoad {
     @Override
     public void finish() throws IOException, InterruptedException {
         DeliveryCheckedLoad.await(this::isQuiet);
-        giveUp();
-        ordinary.finish();
+        failIfUnresolved();
+        background.finish();
     }
 
     private synchronized boolean isQuiet() {
         return state == State.QUIET;
     }
 
-    private synchronized void giveUp() {
+    private synchronized void failIfUnresolved() {
         if (state != State.QUIET) {
             fault((state == State.PLANTED ? "has not fired for" : "has not ended after") + " the incident of "
                     + injectedAt);

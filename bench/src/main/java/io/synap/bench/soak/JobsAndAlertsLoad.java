@@ -26,19 +26,22 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * The extra load of an overnight run: jobs, a schedule, and a service whose logs and requests have incidents. It has
- * the webhook that receives the alerts. Confined to the measuring thread.
+ * The extra load of an overnight run: jobs, a cron schedule, and a simulated service with incidents in its logs and
+ * requests. It also serves the webhook that receives the alerts. Confined to the measuring thread.
  */
 final class JobsAndAlertsLoad implements AutoCloseable {
-    /** With these, the history of jobs is full and windows are closed within the warm-up. */
+    /** Server settings that fill the job history and close monitoring windows within the warm-up. */
     static final List<String> SETTINGS =
             List.of("jobs.history_max=100", "monitor.windows.grace_minutes=2", "logs.webhook_hosts=[127.0.0.1]");
 
-    /** The default jobs run about eight times as often, and the daily one twice in the hour. */
-    private static final Map<String, String> CHORES =
+    /** Faster schedules for the built-in jobs: about eight times as often, and twice an hour for the daily one. */
+    private static final Map<String, String> MAINTENANCE_SCHEDULES =
             Map.of("PROCESS_RAW_METRICS", "*/2 * * * *", "HEALTH_CHECK", "*/8 * * * *", "CLEANUP_LOGS", "*/30 * * * *");
 
-    /** The ordinary load has 120 errors in a minute, and 2.5 % of its requests fail. It is never silent. */
+    /**
+     * Alert rules that the background load does not trigger: it logs continuously, with 120 errors per minute and 2.5 %
+     * failed requests.
+     */
     private static final Map<String, String> RULES = Map.of(
             "errors", "'type':'rate','level':'error','threshold':250,'window_ms':60000",
             "failing", "'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000",
@@ -60,7 +63,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
     private final HttpServer webhook;
     private final Map<String, IncidentInjectionLoad> incidents = new ConcurrentHashMap<>();
 
-    /** Confined to the thread of the webhook. */
+    /** The notification ids seen so far. Confined to the webhook's thread. */
     private final Set<String> notifications = new HashSet<>();
 
     JobsAndAlertsLoad(SoakContext run, SynapClient client) throws IOException {
@@ -71,14 +74,14 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         webhook.start();
     }
 
-    /** Creates the types of jobs, the schedule and the rules. */
-    List<FixedRateLoadRunner> lanes(MessagingSoakLoads soakLoads, HttpClient http) throws IOException {
+    /** Creates the job types, the schedule and the alert rules, and returns the load runners. */
+    List<FixedRateLoadRunner> createRunners(MessagingSoakLoads soakLoads, HttpClient http) throws IOException {
         SoakLoad jobs = jobs(soakLoads);
         SoakLoad ticks = ticks(soakLoads);
-        for (Map.Entry<String, String> chore : CHORES.entrySet()) {
+        for (Map.Entry<String, String> schedule : MAINTENANCE_SCHEDULES.entrySet()) {
             var _ = call(
                     "jobs.update_schedule",
-                    Arguments.none().text("id", chore.getKey()).text("cron", chore.getValue()));
+                    Arguments.none().text("id", schedule.getKey()).text("cron", schedule.getValue()));
         }
         client.logs().blocking().createProject(PROJECT);
         int port = webhook.getAddress().getPort();
@@ -94,14 +97,14 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         return List.of(
                 new FixedRateLoadRunner("jobs", JOBS_PER_SECOND, true, jobs),
                 new FixedRateLoadRunner("schedule", 1, false, ticks),
-                lane("errors", () -> log(LINES, 1), () -> log(BURST_LINES, BURST_LINES)),
-                lane("failing", monitoringLoad, () -> monitoringLoad.send(BURST_REQUESTS, BURST_REQUESTS)));
+                incidentRunner("errors", () -> log(LINES, 1), () -> log(BURST_LINES, BURST_LINES)),
+                incidentRunner("failing", monitoringLoad, () -> monitoringLoad.send(BURST_REQUESTS, BURST_REQUESTS)));
     }
 
     private SoakLoad jobs(MessagingSoakLoads soakLoads) throws IOException {
         AckedWriteVerifier verifier = run.verifier("jobs");
-        soakLoads.work(
-                type("work"),
+        soakLoads.startWorker(
+                createJobType("work"),
                 delivery -> MessagingSoakLoads.handle(
                         verifier,
                         JSON.readTree(delivery.payload()).path("payload").asText(),
@@ -112,33 +115,33 @@ final class JobsAndAlertsLoad implements AutoCloseable {
     }
 
     private SoakLoad ticks(MessagingSoakLoads soakLoads) throws IOException {
-        String queue = type("tick");
+        String queue = createJobType("tick");
         JsonNode schedule = post(
                 "/jobs/schedules",
                 "{'id':'" + ScheduleTickVerifier.SCHEDULE
                         + "','type':'tick','cron':'* * * * * *','missed':'all','missed_max':1000}");
         ScheduleTickVerifier ticks = new ScheduleTickVerifier(
                 Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, run.findings());
-        soakLoads.work(
+        soakLoads.startWorker(
                 queue,
                 delivery -> ticks.received(
                         JSON.readTree(delivery.payload()).path("id").asText(), delivery.messageId()));
         return ticks;
     }
 
-    /** Returns its queue. */
-    private String type(String name) throws IOException {
+    /** Registers a job type, and returns the name of its queue. */
+    private String createJobType(String name) throws IOException {
         return post("/jobs", "{'type':'" + name + "','handler':'worker','attempts_max':20,'backoff_ms':100}")
                 .path("queue")
                 .asText();
     }
 
     private ApiMonitoringLoad requests(HttpClient http) {
-        AtomicLong turn = new AtomicLong();
+        AtomicLong nextNode = new AtomicLong();
         return new ApiMonitoringLoad(
                 records -> {
                     URI uri = URI.create("http://127.0.0.1:"
-                            + run.node(turn.getAndIncrement()).httpPort() + "/api/v1/projects/" + PROJECT
+                            + run.node(nextNode.getAndIncrement()).httpPort() + "/api/v1/projects/" + PROJECT
                             + "/requests");
                     StorageSoakLoads.send(
                             http,
@@ -170,31 +173,31 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         client.logs().blocking().send(PROJECT, "till", lines);
     }
 
-    private FixedRateLoadRunner lane(String rule, SoakLoad ordinary, SoakLoad burst) {
+    private FixedRateLoadRunner incidentRunner(String rule, SoakLoad background, SoakLoad burst) {
         IncidentInjectionLoad load =
-                new IncidentInjectionLoad(rule, ordinary, burst, run.plan().length(), CLOCK, run.findings());
+                new IncidentInjectionLoad(rule, background, burst, run.plan().length(), CLOCK, run.findings());
         incidents.put(rule, load);
         return new FixedRateLoadRunner(rule, BATCHES_PER_SECOND, false, load);
     }
 
-    /** After a kill a notification can come again, with the same id. */
+    /** Handles a webhook call. Notifications are deduplicated by id, because they can be redelivered after a kill. */
     private void receive(HttpExchange exchange) throws IOException {
         try (exchange) {
             JsonNode notification = JSON.readTree(exchange.getRequestBody());
             if (notifications.add(notification.path("id").asText())) {
-                IncidentInjectionLoad watched =
+                IncidentInjectionLoad incidentLoad =
                         incidents.get(notification.at("/data/rule").asText());
-                if (watched == null) {
+                if (incidentLoad == null) {
                     run.findings().fault(Kind.ERROR, "an alert has come without an incident: " + notification);
                 } else {
-                    watched.notified(notification.path("type").asText().equals("alert.firing"));
+                    incidentLoad.onNotification(notification.path("type").asText().equals("alert.firing"));
                 }
             }
             exchange.sendResponseHeaders(204, -1);
         }
     }
 
-    /** @param json with single quotes */
+    /** Sends a POST to the API. @param json the body, with single quotes in place of double quotes */
     private JsonNode post(String path, String json) throws IOException {
         return api.post("/api/v1" + path, json.replace('\'', '"'));
     }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A client in a process of its own, which is killed while it holds messages of a queue and events of a group. Other
- * consumers must get them. Confined to its runner's thread.
+ * Starts a client process, and kills it while it holds leases on queue messages and consumer group events. These must
+ * be redelivered to other consumers. Confined to its runner's thread.
  */
 record KilledClient(SoakContext run, ChildProcessRegistry children, String queue, String room) implements SoakLoad {
     static final double STEPS_PER_SECOND = 1 / 20.0;
@@ -54,17 +54,17 @@ record KilledClient(SoakContext run, ChildProcessRegistry children, String queue
         var _ = client.queues()
                 .worker(arguments[0])
                 .lease(MessagingSoakLoads.LEASE)
-                .handleAsync(_ -> hold(message));
+                .handleAsync(_ -> holdWithoutAck(message));
         var _ = client.rooms()
                 .worker(room, room)
                 .lease(MessagingSoakLoads.LEASE)
-                .handleAsync(_ -> hold(event));
+                .handleAsync(_ -> holdWithoutAck(event));
         var _ = message.runAfterBoth(event, () -> System.out.println("ready"));
-        // The input ends if the benchmark is killed first.
+        // Blocks on stdin, which closes if the benchmark is killed first.
         System.in.transferTo(OutputStream.nullOutputStream());
     }
 
-    private static CompletableFuture<Void> hold(CompletableFuture<Boolean> received) {
+    private static CompletableFuture<Void> holdWithoutAck(CompletableFuture<Boolean> received) {
         received.complete(true);
         return new CompletableFuture<>();
     }

@@ -39,7 +39,9 @@ final class MessagingSoakLoads {
     /** The failures of these workers are planned; the verifier detects lost messages. */
     static final WorkerListener SILENT = new WorkerListener() {};
 
-    /** So the queue always has messages that only the server knows, and a kill can lose. */
+    /**
+     * The delivery delay. It keeps undelivered messages in the queue at all times, so that every kill tests durability.
+     */
     private static final Duration DELAY = Duration.ofSeconds(2);
 
     private static final Duration BACKOFF = Duration.ofMillis(100);
@@ -48,7 +50,7 @@ final class MessagingSoakLoads {
     private static final int RETRIED_EVERY = 10;
     private static final int DEAD_EVERY = 50;
     private static final int SLOW_EVERY = 101;
-    private static final int EVENTS_KEPT = 2_000;
+    private static final int RETAINED_EVENTS = 2_000;
     private static final int DEAD_LETTERS_MAX = 100;
 
     private final SoakContext run;
@@ -61,12 +63,12 @@ final class MessagingSoakLoads {
         this.consumer = consumer;
     }
 
-    /** Some messages fail once, and some always, which makes them dead letters. */
+    /** Creates the queue load. Some messages fail once and are retried; others always fail and become dead letters. */
     SoakLoad queue(String name) {
         BlockingQueues<String> queues = publisher.queues().blocking();
         queues.create(name, QueueSettings.none().maxDeliveries(DELIVERIES_MAX).backoff(BACKOFF, DELAY));
         AckedWriteVerifier verifier = run.verifier(name);
-        work(name, delivery -> {
+        startWorker(name, delivery -> {
             if (AckedWriteVerifier.number(delivery.payload()) % DEAD_EVERY == 0) {
                 throw new IllegalStateException("planned dead letter");
             }
@@ -78,21 +80,21 @@ final class MessagingSoakLoads {
         return new SoakLoad() {
             @Override
             public void step() throws IOException, InterruptedException {
-                if (verifier.written() % DEAD_EVERY == 0) {
-                    collect(queues.deadLetters(), name, verifier);
+                if (verifier.writeCount() % DEAD_EVERY == 0) {
+                    drainDeadLetters(queues.deadLetters(), name, verifier);
                 }
                 messages.step();
             }
 
             @Override
             public void finish() throws IOException, InterruptedException {
-                messages.finish(() -> collect(queues.deadLetters(), name, verifier));
+                messages.finish(() -> drainDeadLetters(queues.deadLetters(), name, verifier));
             }
         };
     }
 
-    void work(String queue, Handler.OfOne<Delivery<String>> handler) {
-        watch(
+    void startWorker(String queue, Handler.OfOne<Delivery<String>> handler) {
+        failOnTermination(
                 queue,
                 consumer.queues()
                         .worker(queue)
@@ -103,12 +105,12 @@ final class MessagingSoakLoads {
                         .ended());
     }
 
-    private static void collect(BlockingDeadLetters<String> letters, String queue, AckedWriteVerifier verifier) {
+    private static void drainDeadLetters(BlockingDeadLetters<String> letters, String queue, AckedWriteVerifier verifier) {
         List<Long> ids =
                 letters.list(queue, DeadLetterFilter.all(), DEAD_LETTERS_MAX, Optional.empty()).letters().stream()
                         .map(StoredMessage::messageId)
                         .toList();
-        ids.forEach(id -> verifier.received(letters.get(queue, id).payload()));
+        ids.forEach(id -> verifier.onDelivery(letters.get(queue, id).payload()));
         if (!ids.isEmpty()) {
             letters.remove(queue, ids);
         }
@@ -116,7 +118,7 @@ final class MessagingSoakLoads {
 
     /** A room with retention and a shared group, which has the name of the room. */
     SoakLoad group(String name) {
-        BlockingRooms<String> rooms = room(name);
+        BlockingRooms<String> rooms = createRoom(name);
         publisher
                 .rooms()
                 .group(name, name)
@@ -128,7 +130,7 @@ final class MessagingSoakLoads {
                                 .maxDeliveries(100)
                                 .backoff(BACKOFF, DELAY));
         AckedWriteVerifier verifier = run.verifier(name);
-        watch(
+        failOnTermination(
                 name,
                 consumer.rooms()
                         .worker(name, name)
@@ -148,12 +150,12 @@ final class MessagingSoakLoads {
         if (number % SLOW_EVERY == 0) {
             Thread.sleep(SLOW_HANDLER);
         }
-        verifier.received(value);
+        verifier.onDelivery(value);
     }
 
     /** A subscriber of a room must receive each event once and in order. */
     SoakLoad follow(String name) {
-        BlockingRooms<String> rooms = room(name);
+        BlockingRooms<String> rooms = createRoom(name);
         AckedWriteVerifier verifier = run.verifier(name);
         follow(name, name, verifier);
         return new DeliveryCheckedLoad(verifier, (_, value) -> rooms.publish(name, value));
@@ -161,7 +163,7 @@ final class MessagingSoakLoads {
 
     void follow(String room, String subscriber, AckedWriteVerifier verifier) {
         RoomSequenceCheck check = new RoomSequenceCheck(run, subscriber, verifier);
-        watch(
+        failOnTermination(
                 subscriber,
                 Live.forEach(consumer.rooms().follow(room, From.first()), check).ended());
     }
@@ -169,45 +171,45 @@ final class MessagingSoakLoads {
     /** A subscriber of a channel must receive each message once and in order, except around a kill. */
     AckedWriteVerifier subscribe(String channel, String subscriber) {
         AckedWriteVerifier verifier =
-                run.verifier(subscriber, run.outages()::unheard).withValues(channel, AckedWriteVerifier.PADDING_MAX);
+                run.verifier(subscriber, run.outages()::mayBeUndelivered).withValues(channel, AckedWriteVerifier.PADDING_MAX);
         AtomicLong last = new AtomicLong(-1);
         AtomicBoolean hasReconnected = new AtomicBoolean();
         Listening listening = Live.forEach(consumer.pubsub().subscribe(channel), item -> {
             if (item instanceof PubSubItem.Message<String> message) {
                 long number = AckedWriteVerifier.number(message.payload());
                 if (hasReconnected.getAndSet(false)) {
-                    verifier.reportedMissing(last.get(), number);
+                    verifier.excuseGap(last.get(), number);
                 }
-                inOrder(subscriber, last.getAndSet(number), number);
-                verifier.received(message.payload());
+                checkOrder(subscriber, last.getAndSet(number), number);
+                verifier.onDelivery(message.payload());
             } else if (item instanceof PubSubItem.Reconnected && run.plan().busyMachine()) {
                 // A member that has stepped down reloads its data, which can take long after the election.
                 hasReconnected.set(true);
             }
         });
-        watch(subscriber, listening.ended());
-        // The answer follows that of the subscription, on the same connection.
+        failOnTermination(subscriber, listening.ended());
+        // A round trip on the same connection ensures that the subscription is active.
         var _ = consumer.pubsub().blocking().subscribers(channel);
         return verifier;
     }
 
-    private BlockingRooms<String> room(String name) {
+    private BlockingRooms<String> createRoom(String name) {
         BlockingRooms<String> rooms = publisher.rooms().blocking();
         rooms.create(
                 name,
                 RoomSettings.unchanged()
-                        .keepEvents(Math.round(EVENTS_KEPT * run.plan().share())));
+                        .keepEvents(Math.round(RETAINED_EVENTS * run.plan().loadScale())));
         return rooms;
     }
 
-    private void inOrder(String name, long before, long next) {
+    private void checkOrder(String name, long before, long next) {
         if (next <= before) {
             run.findings().fault(Kind.ERROR, name + ": received " + next + " after " + before);
         }
     }
 
-    /** A consumer has to outlast every kill. */
-    private void watch(String name, CompletionStage<Void> ended) {
+    /** Reports a fault if a consumer terminates with an error, because consumers must survive every kill. */
+    private void failOnTermination(String name, CompletionStage<Void> ended) {
         var _ = ended.exceptionally(reason -> {
             Throwable cause = reason instanceof CompletionException ? reason.getCause() : reason;
             if (!(cause instanceof SynapClientException failed && failed.is(ClientFault.CLIENT_CLOSED))) {

@@ -13,13 +13,13 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * Each step connects, subscribes, creates a queue, a room and a group, and removes those of the step before. No name
- * is used twice, so whatever the server keeps of a name or a connection adds up. Confined to its runner's thread.
+ * Each step connects, subscribes, creates a queue, a room and a group, and deletes those of the previous step. Names
+ * are never reused, so any state leaked per name or connection accumulates. Confined to its runner's thread.
  */
 final class ResourceChurnLoad implements SoakLoad {
     private final SoakContext run;
     private final String prefix;
-    private long turn;
+    private long iteration;
     private long removed;
 
     ResourceChurnLoad(SoakContext run, String prefix) {
@@ -29,21 +29,21 @@ final class ResourceChurnLoad implements SoakLoad {
 
     @Override
     public void step() throws IOException {
-        try (SynapClient client = run.connect(turn)) {
+        try (SynapClient client = run.connect(iteration)) {
             BlockingQueues<String> queues = client.queues().blocking();
             BlockingRooms<String> rooms = client.rooms().blocking();
-            for (; removed < turn; removed++) {
+            for (; removed < iteration; removed++) {
                 String old = prefix + ":" + removed;
-                remove(() -> queues.delete(old));
-                remove(() -> rooms.delete(old));
+                deleteIfExists(() -> queues.delete(old));
+                deleteIfExists(() -> rooms.delete(old));
             }
-            String name = prefix + ":" + turn++;
+            String name = prefix + ":" + iteration++;
             String key = name + ":key";
             queues.create(name);
             rooms.getOrCreate(name);
             BlockingSharedGroup<String> group = client.rooms().group(name, name).blocking();
             group.create(From.first(), SharedGroupSettings.unchanged());
-            // These end with the connection, and so do the leases below.
+            // The server must release these subscriptions, and the leases below, when the connection closes.
             var _ = Live.forEach(client.rooms().follow(name, From.next()), _ -> {});
             var _ = Live.forEach(client.pubsub().subscribe(name, name + ".>"), _ -> {});
             var _ = Live.forEach(client.kv().watch(key), _ -> {});
@@ -51,18 +51,18 @@ final class ResourceChurnLoad implements SoakLoad {
             rooms.publish(name, name);
             var _ = queues.receive(name);
             var _ = group.receive(name, 1, Duration.ZERO);
-            try (BenchRespClient resp = new BenchRespClient(run.node(turn).port())) {
+            try (BenchRespClient resp = new BenchRespClient(run.node(iteration).port())) {
                 resp.text("WATCH", key);
                 resp.text("SET", key, name, "PX", "100");
             }
         }
     }
 
-    private static void remove(Runnable deletion) {
+    private static void deleteIfExists(Runnable deletion) {
         try {
             deletion.run();
         } catch (RejectedException e) {
-            // A kill can interrupt the creation, or the answer to an earlier removal.
+            // NOT_FOUND is expected if a kill interrupted the creation or the response to an earlier delete.
             if (!e.code().endsWith("_NOT_FOUND")) {
                 throw e;
             }

@@ -24,7 +24,7 @@ final class RoomSequenceCheck implements Consumer<RoomItem<String>> {
     @Override
     public void accept(RoomItem<String> item) {
         if (item instanceof RoomItem.Event<String> event) {
-            event(event.event().offset(), event.event().value());
+            checkEvent(event.event().offset(), event.event().value());
         } else if (item instanceof RoomItem.NotRecovered<String> && !run.plan().syncsWrites()) {
             lastOffset = -1;
             lastNumber = -1;
@@ -33,10 +33,10 @@ final class RoomSequenceCheck implements Consumer<RoomItem<String>> {
         }
     }
 
-    void event(long offset, String value) {
+    void checkEvent(long offset, String value) {
         long number = AckedWriteVerifier.number(value);
-        // A write that is executed twice has two offsets. Without fsync, a kill can also lose the session that prevents
-        // it.
+        // A duplicated write has two offsets. That is allowed without fsync, because a kill can lose the idempotency
+        // session.
         if (offset <= lastOffset || (number <= lastNumber && run.plan().syncsWrites())) {
             String text = "%s: received write %d at offset %d after write %d at offset %d"
                     .formatted(name, number, offset, lastNumber, lastOffset);
@@ -44,6 +44,6 @@ final class RoomSequenceCheck implements Consumer<RoomItem<String>> {
         }
         lastOffset = offset;
         lastNumber = number;
-        verifier.received(value);
+        verifier.onDelivery(value);
     }
 }

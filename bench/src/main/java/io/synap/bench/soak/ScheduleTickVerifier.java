@@ -7,20 +7,23 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A schedule that ticks every second. Each tick must be one message, which a worker may receive again. Thread-safe. */
+/**
+ * Verifies that a schedule that fires every second publishes exactly one message per tick. Redeliveries are allowed.
+ * Thread-safe.
+ */
 final class ScheduleTickVerifier implements SoakLoad {
     static final String SCHEDULE = "tick";
 
     private final InstantSource clock;
     private final SoakFindings findings;
 
-    /** The message of each job: one entry for each second of the run. */
+    /** The message id by job id: one entry per second of the run. */
     private final Map<String, Long> messages = new HashMap<>();
 
-    private Instant next;
+    private Instant nextUnverifiedTick;
 
     ScheduleTickVerifier(Instant first, InstantSource clock, SoakFindings findings) {
-        next = first;
+        nextUnverifiedTick = first;
         this.clock = clock;
         this.findings = findings;
     }
@@ -34,35 +37,35 @@ final class ScheduleTickVerifier implements SoakLoad {
 
     @Override
     public void step() {
-        judgeBefore(clock.instant().minus(DeliveryCheckedLoad.PATIENCE));
+        verifyTicksBefore(clock.instant().minus(DeliveryCheckedLoad.DELIVERY_TIMEOUT));
     }
 
     @Override
     public void finish() throws IOException, InterruptedException {
         Instant end = clock.instant();
         DeliveryCheckedLoad.await(() -> hasAllBefore(end));
-        judgeBefore(end);
+        verifyTicksBefore(end);
     }
 
     private synchronized boolean hasAllBefore(Instant end) {
-        Instant tick = next;
-        while (messages.containsKey(job(tick))) {
+        Instant tick = nextUnverifiedTick;
+        while (messages.containsKey(jobId(tick))) {
             tick = tick.plusSeconds(1);
         }
         return !tick.isBefore(end);
     }
 
-    private synchronized void judgeBefore(Instant end) {
-        for (; next.isBefore(end); next = next.plusSeconds(1)) {
-            if (messages.containsKey(job(next))) {
+    private synchronized void verifyTicksBefore(Instant end) {
+        for (; nextUnverifiedTick.isBefore(end); nextUnverifiedTick = nextUnverifiedTick.plusSeconds(1)) {
+            if (messages.containsKey(jobId(nextUnverifiedTick))) {
                 findings.add(Kind.TICK);
             } else {
-                findings.fault(Kind.LOST, "schedule: " + job(next) + " has not run");
+                findings.fault(Kind.LOST, "schedule: " + jobId(nextUnverifiedTick) + " has not run");
             }
         }
     }
 
-    private static String job(Instant tick) {
+    private static String jobId(Instant tick) {
         return SCHEDULE + "@" + tick;
     }
 }

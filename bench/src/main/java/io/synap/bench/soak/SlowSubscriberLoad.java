@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Large messages to a subscriber that is too slow, and to sockets that read nothing: of the Redis protocol, of
- * server-sent events and of a WebSocket. Confined to its runner's thread.
+ * Tests backpressure by publishing large messages to a slow subscriber, and to RESP, SSE and WebSocket subscribers that
+ * never read. Confined to its runner's thread.
  */
 final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
     static final int STEPS_PER_SECOND = 8;
@@ -33,38 +33,38 @@ final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
 
     private final SoakContext run;
     private final SynapClient publisher;
-    private final SynapClient slow;
+    private final SynapClient slowClient;
     private final ArrayDeque<Socket> stalled = new ArrayDeque<>();
     private long steps;
 
     SlowSubscriberLoad(SoakContext run) {
         this.run = run;
         publisher = run.connect(0);
-        slow = run.connect(1);
+        slowClient = run.connect(1);
         SubscribeOptions dropping = SubscribeOptions.usual()
                 .policy(SubscribeOptions.Policy.DROP_OLDEST)
                 .buffer(SLOW_BUFFER);
         var _ = Live.forEach(
-                slow.pubsub().subscribe(List.of(CHANNEL), dropping), _ -> LockSupport.parkNanos(READ_PAUSE.toNanos()));
+                slowClient.pubsub().subscribe(List.of(CHANNEL), dropping), _ -> LockSupport.parkNanos(READ_PAUSE.toNanos()));
     }
 
     @Override
     public void step() throws IOException {
         long step = steps++;
         if (step % STEPS_FOR_SOCKET == 0) {
-            stall(step / STEPS_FOR_SOCKET);
+            openStalledSubscriber(step / STEPS_FOR_SOCKET);
         }
         publisher.pubsub().blocking().publish(CHANNEL, MESSAGE);
     }
 
-    private void stall(long turn) throws IOException {
+    private void openStalledSubscriber(long socketIndex) throws IOException {
         if (stalled.size() == SOCKETS) {
             stalled.removeFirst().close();
         }
-        int kind = (int) (turn % SOCKETS);
+        int kind = (int) (socketIndex % SOCKETS);
         int port = kind == 0
-                ? run.node(turn / SOCKETS).port()
-                : run.node(turn / SOCKETS).httpPort();
+                ? run.node(socketIndex / SOCKETS).port()
+                : run.node(socketIndex / SOCKETS).httpPort();
         String rest = "?channels=" + CHANNEL + " HTTP/1.1\r\nHost: 127.0.0.1:" + port + "\r\n";
         String request = switch (kind) {
             case 0 -> "SUBSCRIBE " + CHANNEL + "\r\n";
@@ -79,16 +79,16 @@ final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
         socket.setSoTimeout((int) SoakContext.DEADLINE.toMillis());
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         String expected = List.of("*3\r\n", "HTTP/1.1 200", "HTTP/1.1 101").get(kind);
-        String answer = LoopbackSockets.exchange(socket, request, expected.length());
-        if (!answer.equals(expected)) {
-            throw new IOException("a subscription was answered with '" + answer + "'");
+        String response = LoopbackSockets.exchange(socket, request, expected.length());
+        if (!response.equals(expected)) {
+            throw new IOException("a subscription was answered with '" + response + "'");
         }
     }
 
     @Override
     public void close() throws IOException {
         publisher.close();
-        slow.close();
+        slowClient.close();
         for (Socket socket : stalled) {
             socket.close();
         }

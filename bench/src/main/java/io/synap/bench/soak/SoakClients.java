@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
 /** All clients of a run. Confined to the measuring thread; each runner has a thread of its own. */
 final class SoakClients implements AutoCloseable {
     /**
-     * A runner waits for each answer, which takes milliseconds if the server syncs. So a higher rate has more sets of
-     * runners, each with its own connections and data.
+     * The maximum rate of one set of runners. A runner blocks on each response, which takes milliseconds with fsync, so
+     * higher rates use more sets, each with its own connections and data.
      */
     private static final int SET_STEPS_PER_SECOND_MAX = 400;
 
     /**
-     * A step on stored data is up to three requests in turn, and in a cluster each waits for a majority. One runner
-     * would be busy all the time, and its own backlog would count as the latency of the servers.
+     * The runners per storage load in a cluster. A step makes up to three sequential requests that each wait for a
+     * quorum, so a single runner would saturate, and its backlog would count as server latency.
      */
-    private static final int CLUSTER_STORE_LANES = 4;
+    private static final int CLUSTER_STORE_RUNNERS = 4;
 
     private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final SoakContext run;
-    private final List<FixedRateLoadRunner> lanes = new ArrayList<>();
+    private final List<FixedRateLoadRunner> runners = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final List<SynapClient> connections = new ArrayList<>();
 
@@ -38,15 +38,15 @@ final class SoakClients implements AutoCloseable {
     private final Map<String, MessagingSoakLoads> pinned = new LinkedHashMap<>();
 
     private final List<StorageSoakLoads.Resp> respConnections = new ArrayList<>();
-    private final CountDownLatch end = new CountDownLatch(1);
+    private final CountDownLatch stopSignal = new CountDownLatch(1);
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private final SlowSubscriberLoad slow;
+    private final SlowSubscriberLoad slowSubscribers;
     private @Nullable JobsAndAlertsLoad alertsLoad;
 
     SoakClients(SoakContext run) {
         this.run = run;
-        slow = new SlowSubscriberLoad(run);
+        slowSubscribers = new SlowSubscriberLoad(run);
     }
 
     /** Creates queues, rooms and projects, and starts the load. */
@@ -59,7 +59,7 @@ final class SoakClients implements AutoCloseable {
         addHistory();
         if (run.plan().busyMachine() && run.nodes().size() > 1) {
             SoakLoad monitor = new ElectionMonitor(run, connect(0));
-            lanes.add(new FixedRateLoadRunner("elections", ElectionMonitor.STEPS_PER_SECOND, false, monitor));
+            runners.add(new FixedRateLoadRunner("elections", ElectionMonitor.STEPS_PER_SECOND, false, monitor));
         }
         int sets = Math.ceilDiv(run.plan().stepsPerSecond(), SET_STEPS_PER_SECOND_MAX);
         for (int set = 0; set < sets; set++) {
@@ -68,35 +68,35 @@ final class SoakClients implements AutoCloseable {
         if (run.plan().night()) {
             SynapClient writer = connect(2);
             alertsLoad = new JobsAndAlertsLoad(run, writer);
-            lanes.addAll(alertsLoad.lanes(new MessagingSoakLoads(run, writer, connect(0)), http));
+            runners.addAll(alertsLoad.createRunners(new MessagingSoakLoads(run, writer, connect(0)), http));
         }
-        double share = run.plan().share();
-        lanes.add(
-                new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * share, false, slow));
+        double share = run.plan().loadScale();
+        runners.add(
+                new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * share, false, slowSubscribers));
         SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
-        lanes.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * share, false, killed));
-        for (FixedRateLoadRunner loadRunner : lanes) {
-            threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(run, end)));
+        runners.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * share, false, killed));
+        for (FixedRateLoadRunner loadRunner : runners) {
+            threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(run, stopSignal)));
         }
     }
 
-    /** @param percent one percent of the steps that this set takes in a second */
+    /** Adds one set of runners. @param percent one percent of this set's steps per second */
     private void addSet(int set, double percent) {
         SynapClient writer = connect(set);
         MessagingSoakLoads soakLoads = new MessagingSoakLoads(run, writer, connect(set + 1));
-        int parts = run.nodes().size() > 1 && run.plan().share() == 1 ? CLUSTER_STORE_LANES : 1;
+        int parts = run.nodes().size() > 1 && run.plan().loadScale() == 1 ? CLUSTER_STORE_RUNNERS : 1;
         for (int part = 0; part < parts; part++) {
             addStores(set * parts + part, percent / parts, writer);
         }
-        lanes.add(new FixedRateLoadRunner("queue", 12 * percent, true, soakLoads.queue("queue-" + set)));
-        lanes.add(new FixedRateLoadRunner("group", 8 * percent, true, soakLoads.group("group-" + set)));
-        lanes.add(new FixedRateLoadRunner("follow", 8 * percent, true, soakLoads.follow("follow-" + set)));
-        lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, soakLoads)));
-        lanes.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
-        lanes.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
+        runners.add(new FixedRateLoadRunner("queue", 12 * percent, true, soakLoads.queue("queue-" + set)));
+        runners.add(new FixedRateLoadRunner("group", 8 * percent, true, soakLoads.group("group-" + set)));
+        runners.add(new FixedRateLoadRunner("follow", 8 * percent, true, soakLoads.follow("follow-" + set)));
+        runners.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, soakLoads)));
+        runners.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
+        runners.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
     }
 
-    /** One subscriber fails over to another node, and each node has one that stays. */
+    /** Creates the pub/sub load, with one subscriber that fails over and one pinned to each node. */
     private SoakLoad channel(String name, SynapClient writer, MessagingSoakLoads soakLoads) {
         List<AckedWriteVerifier> subscribers = new ArrayList<>(List.of(soakLoads.subscribe(name, name)));
         pinned.forEach((node, loads) -> subscribers.add(loads.subscribe(name, name + " on " + node)));
@@ -113,33 +113,33 @@ final class SoakClients implements AutoCloseable {
             loads.follow(HistoryLoad.ROOM, name, subscribers.getLast());
         });
         SoakLoad writes = history.writes(new FanOutVerifier(subscribers));
-        lanes.add(new FixedRateLoadRunner("history", HistoryLoad.STEPS_PER_SECOND, true, writes));
+        runners.add(new FixedRateLoadRunner("history", HistoryLoad.STEPS_PER_SECOND, true, writes));
         if (run.plan().syncsWrites()) {
-            lanes.add(new FixedRateLoadRunner("replay", HistoryLoad.REPLAYS_PER_SECOND, false, history.replays()));
+            runners.add(new FixedRateLoadRunner("replay", HistoryLoad.REPLAYS_PER_SECOND, false, history.replays()));
         }
     }
 
     private void addStores(int number, double percent, SynapClient writer) {
         StorageSoakLoads.Resp resp = new StorageSoakLoads.Resp(run, number + 2);
         respConnections.add(resp);
-        lanes.add(new FixedRateLoadRunner(
+        runners.add(new FixedRateLoadRunner(
                 "keys", 20 * percent, true, StorageSoakLoads.keys(run, "keys-" + number, writer)));
-        lanes.add(new FixedRateLoadRunner(
+        runners.add(new FixedRateLoadRunner(
                 "collections", 20 * percent, true, StorageSoakLoads.collections(run, "collections-" + number, resp)));
-        lanes.add(new FixedRateLoadRunner(
+        runners.add(new FixedRateLoadRunner(
                 "http", 10 * percent, true, StorageSoakLoads.http(run, "http-" + number, http)));
-        lanes.add(new FixedRateLoadRunner(
+        runners.add(new FixedRateLoadRunner(
                 "room", 10 * percent, true, StorageSoakLoads.room(run, "room-" + number, writer)));
     }
 
-    private SynapClient connect(int turn) {
-        connections.add(run.connect(turn));
+    private SynapClient connect(int nodeIndex) {
+        connections.add(run.connect(nodeIndex));
         return connections.getLast();
     }
 
-    /** Ends the load, and waits until each runner has looked for its last writes. */
+    /** Stops the load, and waits until each runner has verified its remaining writes. */
     void finish() throws InterruptedException {
-        end.countDown();
+        stopSignal.countDown();
         long deadline = System.nanoTime() + FINISH_TIMEOUT.toNanos();
         for (Thread thread : threads) {
             if (!thread.join(Duration.ofNanos(deadline - System.nanoTime()))) {
@@ -150,7 +150,7 @@ final class SoakClients implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        end.countDown();
+        stopSignal.countDown();
         threads.forEach(Thread::interrupt);
         try {
             for (Thread thread : threads) {
@@ -164,7 +164,7 @@ final class SoakClients implements AutoCloseable {
             alertsLoad.close();
         }
         http.shutdownNow();
-        slow.close();
+        slowSubscribers.close();
         for (StorageSoakLoads.Resp resp : respConnections) {
             resp.close();
         }

@@ -14,28 +14,30 @@ record SoakContext(
         SoakOutageWindows outages,
         SoakFindings findings,
         SoakLatencyRecorder latencies) {
-    /** Longer than an election or a restart, so that the Java client repeats its writes across a kill. */
+    /**
+     * The request deadline. It exceeds an election or a restart, so that the Java client retries writes across a kill.
+     */
     static final Duration DEADLINE = Duration.ofSeconds(20);
 
-    /** The nodes take turns. */
-    RestartableSynapNode node(long turn) {
-        return nodes.get(Math.floorMod(turn, nodes.size()));
+    /** Returns the node at this index, modulo the number of nodes. */
+    RestartableSynapNode node(long nodeIndex) {
+        return nodes.get(Math.floorMod(nodeIndex, nodes.size()));
     }
 
     /** The addresses of all nodes, beginning with this one. */
-    List<String> endpoints(long turn) {
+    List<String> endpoints(long nodeIndex) {
         return IntStream.range(0, nodes.size())
-                .mapToObj(i -> "127.0.0.1:" + node(turn + i).httpPort())
+                .mapToObj(i -> "127.0.0.1:" + node(nodeIndex + i).httpPort())
                 .toList();
     }
 
-    SynapClient connect(long turn) {
-        return connect(endpoints(turn));
+    SynapClient connect(long nodeIndex) {
+        return connect(endpoints(nodeIndex));
     }
 
-    /** A client that waits for its node while that is down. */
-    SynapClient connectOnlyTo(long turn) {
-        return connect(endpoints(turn).subList(0, 1));
+    /** Connects a client that is pinned to one node and never fails over. */
+    SynapClient connectOnlyTo(long nodeIndex) {
+        return connect(endpoints(nodeIndex).subList(0, 1));
     }
 
     static SynapClient connect(List<String> endpoints) {
@@ -47,9 +49,9 @@ record SoakContext(
         return SynapClient.connect(options);
     }
 
-    /** For writes that the server stores. */
+    /** Creates a verifier for persisted writes. Without fsync, it excuses writes made around a kill. */
     AckedWriteVerifier verifier(String name) {
-        return verifier(name, plan.syncsWrites() ? AckedWriteVerifier.LossExemption.NONE : outages::unsynced);
+        return verifier(name, plan.syncsWrites() ? AckedWriteVerifier.LossExemption.NONE : outages::mayBeUnsynced);
     }
 
     AckedWriteVerifier verifier(String name, AckedWriteVerifier.LossExemption exemption) {

@@ -8,14 +8,14 @@ import java.util.function.Consumer;
 
 /** The counters of a run's clients, and the first fault messages of each kind. Thread-safe. */
 final class SoakFindings {
-    private static final int TEXTS_MAX = 20;
+    private static final int MESSAGES_PER_KIND_MAX = 20;
 
     /** A counter type. */
     enum Kind {
         STEP,
         /** A step that was left out, because its client was too far behind its schedule. */
         SKIPPED,
-        /** An acknowledged write that was found again. */
+        /** An acknowledged write that was read back or delivered. */
         VERIFIED,
         /** An acknowledged write that a kill was allowed to lose. */
         EXCUSED,
@@ -27,9 +27,9 @@ final class SoakFindings {
         ELECTION,
         /** A tick of the schedule that has run. */
         TICK,
-        /** A record of a request that the window of its minute has counted. */
+        /** A request record that was counted in its one-minute window. */
         REQUEST,
-        /** An incident whose alert has fired and ended. */
+        /** An incident whose alert fired and resolved. */
         INCIDENT,
         CLIENT_KILL,
         SERVER_KILL,
@@ -37,9 +37,9 @@ final class SoakFindings {
         /** Anything else that must not happen, such as a failed request while all servers run. */
         ERROR,
         DRIFT,
-        /** A family whose steps are far behind their schedule. */
+        /** A workload whose steps lag far behind their schedule. */
         LATE,
-        /** The run cannot go on. */
+        /** A fatal error that aborts the run. */
         END
     }
 
@@ -59,17 +59,17 @@ final class SoakFindings {
         counts.merge(kind, count, Long::sum);
     }
 
-    /** Counts and prints something that is no fault. */
+    /** Counts and prints an event that does not fail the run. */
     synchronized void note(Kind kind, String text) {
         add(kind);
-        if (count(kind) <= TEXTS_MAX) {
+        if (count(kind) <= MESSAGES_PER_KIND_MAX) {
             progress.accept("note: " + text);
         }
     }
 
     synchronized void fault(Kind kind, String text) {
         add(kind);
-        if (count(kind) <= TEXTS_MAX) {
+        if (count(kind) <= MESSAGES_PER_KIND_MAX) {
             faults.add(text);
             progress.accept("FAULT: " + text);
         }

@@ -4,56 +4,59 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** The times of steps in microseconds, from the moment at which the schedule wanted them. Thread-safe. */
+/** Records step latencies in microseconds, measured from each step's scheduled time. Thread-safe. */
 final class SoakLatencyRecorder {
     private static final int DIGITS = 2;
 
-    private final Map<String, Histogram> byFamily = new LinkedHashMap<>();
+    private final Map<String, Histogram> byWorkload = new LinkedHashMap<>();
     private Histogram recent = new Histogram(DIGITS);
     private boolean paused;
     private int warmSamples;
     private long resumedNanos = System.nanoTime();
-    private long longestDisturbedMicros;
+    private long outageLatencyMicrosMax;
 
-    synchronized void record(String family, long dueNanos, long endNanos, boolean disturbed) {
+    synchronized void record(String workload, long dueNanos, long endNanos, boolean duringOutage) {
         long micros = Math.max(0, endNanos - dueNanos) / 1_000;
-        if (disturbed) {
-            longestDisturbedMicros = Math.max(longestDisturbedMicros, micros);
+        if (duringOutage) {
+            outageLatencyMicrosMax = Math.max(outageLatencyMicrosMax, micros);
         } else if (!paused && dueNanos - resumedNanos >= 0) {
             recent.recordValue(micros);
             if (warmSamples > 0) {
-                byFamily.computeIfAbsent(family, _ -> new Histogram(DIGITS)).recordValue(micros);
+                byWorkload.computeIfAbsent(workload, _ -> new Histogram(DIGITS)).recordValue(micros);
             }
         }
     }
 
-    /** Returns the times since the last pause. Steps that are due from now until {@link #resume} are not recorded. */
+    /**
+     * Returns the latencies since the last pause. Steps scheduled between this call and {@link #resume} are not
+     * recorded.
+     */
     synchronized Histogram pause() {
-        Histogram taken = recent;
+        Histogram interval = recent;
         recent = new Histogram(DIGITS);
         paused = true;
-        return taken;
+        return interval;
     }
 
-    /** @param afterWarmUp whether the following steps count for their families */
+    /** Resumes recording. @param afterWarmUp whether subsequent steps count toward the per-workload histograms */
     synchronized void resume(boolean afterWarmUp) {
         paused = false;
         warmSamples += afterWarmUp ? 1 : 0;
         resumedNanos = System.nanoTime();
     }
 
-    /** Whether the times of the families cover so long that one pause does not decide their p99. */
-    synchronized boolean canBeJudged() {
+    /** Whether the per-workload histograms cover enough time that a single stall cannot determine their p99. */
+    synchronized boolean hasEnoughSamples() {
         return warmSamples >= GaugeDrift.SAMPLES_MIN;
     }
 
-    /** To be called when the load has ended. */
-    synchronized Map<String, Histogram> byFamily() {
-        return new LinkedHashMap<>(byFamily);
+    /** Returns the latency histogram of each workload. Call it after the load has stopped. */
+    synchronized Map<String, Histogram> byWorkload() {
+        return new LinkedHashMap<>(byWorkload);
     }
 
-    /** The longest time of a step around a kill. */
-    synchronized long longestDisturbedMicros() {
-        return longestDisturbedMicros;
+    /** The highest latency of a step that overlapped an outage. */
+    synchronized long outageLatencyMicrosMax() {
+        return outageLatencyMicrosMax;
     }
 }

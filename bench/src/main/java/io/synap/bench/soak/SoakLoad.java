@@ -7,6 +7,6 @@ import java.io.IOException;
 interface SoakLoad {
     void step() throws IOException, InterruptedException;
 
-    /** Looks for the writes that were not found again yet. All servers run. */
+    /** Verifies the remaining writes at the end of the run. All servers are up during this call. */
     default void finish() throws IOException, InterruptedException {}
 }

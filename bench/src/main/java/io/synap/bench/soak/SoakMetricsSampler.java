@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
 
-/** Takes the samples of all nodes and of the latency. Confined to the measuring thread. */
+/** Samples the leak gauges of all nodes, and the client latency. Confined to the measuring thread. */
 final class SoakMetricsSampler {
     private static final double MIB = 1 << 20;
-    private static final List<LeakGauge> SHOWN = List.of(
+    private static final List<LeakGauge> PROGRESS_GAUGES = List.of(
             LeakGauge.RESIDENT,
             LeakGauge.HEAP,
             LeakGauge.FILES,
@@ -25,7 +25,7 @@ final class SoakMetricsSampler {
             LeakGauge.DISK,
             LeakGauge.CPU,
             LeakGauge.P99);
-    private static final int CLASSES_NAMED = 5;
+    private static final int REPORTED_CLASSES_MAX = 5;
 
     private record CpuReading(long pid, long nanos, long cpuMicros) {}
 
@@ -42,11 +42,11 @@ final class SoakMetricsSampler {
         this.driftTracker = driftTracker;
     }
 
-    /** Returns the highest value of some gauges, for the line of progress. */
+    /** Takes one sample, and returns a progress line with the maximum of the main gauges across nodes. */
     String sample(long elapsedNanos) throws InterruptedException {
         double minutes = elapsedNanos / 60e9;
         Map<LeakGauge, Double> highest = new EnumMap<>(LeakGauge.class);
-        // The collection that a sample forces would count as latency.
+        // Latency recording pauses, because sampling the heap forces a full GC.
         Histogram latency = run.latencies().pause();
         boolean warm = elapsedNanos >= run.plan().warmUp().toNanos();
         for (RestartableSynapNode node : run.nodes()) {
@@ -64,7 +64,7 @@ final class SoakMetricsSampler {
                 String text = node.name() + " has not answered a sample: " + e;
                 if (run.plan().busyMachine()) {
                     run.findings().note(SoakFindings.Kind.FAILED, text);
-                } else if (!run.outages().disturbed(System.nanoTime(), System.nanoTime())) {
+                } else if (!run.outages().overlapsOutage(System.nanoTime(), System.nanoTime())) {
                     run.findings().fault(SoakFindings.Kind.ERROR, text);
                 }
             }
@@ -74,16 +74,17 @@ final class SoakMetricsSampler {
             Map<LeakGauge, Double> values = Map.of(
                     LeakGauge.P50, latency.getValueAtPercentile(50) / 1e3,
                     LeakGauge.P99, latency.getValueAtPercentile(99) / 1e3);
-            // A server that starts is slow. That is no drift if it happens all the time.
+            // A restarted server is slow, so latency after a kill is checked for drift only if kills recur throughout
+            // the run.
             boolean steady =
                     run.plan().killEvery().isPresent() || run.findings().count(SoakFindings.Kind.SERVER_KILL) == 0;
             driftTracker.add(new GaugeDriftTracker.Sample(
                     minutes, "clients", Optional.of("the clients").filter(_ -> warm && steady), values));
             highest.putAll(values);
         }
-        return SHOWN.stream()
+        return PROGRESS_GAUGES.stream()
                 .filter(highest::containsKey)
-                .map(gauge -> gauge.show(Objects.requireNonNull(highest.get(gauge))))
+                .map(gauge -> gauge.format(Objects.requireNonNull(highest.get(gauge))))
                 .collect(Collectors.joining(", "));
     }
 
@@ -94,14 +95,15 @@ final class SoakMetricsSampler {
         long pid = server.pid();
         long now = System.nanoTime();
         boolean settled = now - server.startedNanos() >= run.plan().warmUp().toNanos()
-                && !run.outages().disturbed(now, now);
-        String role = run.nodes().size() == 1 ? "" : node.leads() ? " as leader" : " as follower";
-        Optional<String> stretch =
+                && !run.outages().overlapsOutage(now, now);
+        String role = run.nodes().size() == 1 ? "" : node.isLeader() ? " as leader" : " as follower";
+        Optional<String> period =
                 Optional.of(node.name() + role + " (process " + pid + ")").filter(_ -> settled);
         Map<LeakGauge, Double> values = new EnumMap<>(LeakGauge.class);
         values.put(LeakGauge.RESIDENT, server.residentKib() * 1024 / MIB);
         values.put(LeakGauge.DIRECT, server.metric("synap_process_memory_bytes{type=\"direct\"}") / MIB);
-        // The sessions of the churn add up for ten minutes. A leak of them would show on the heap.
+        // Excludes idempotency sessions, which the churn load accumulates for ten minutes. A session leak would show on
+        // the heap.
         values.put(LeakGauge.DATA, (node.dataBytes() - server.metric("synap_session_bytes")) / MIB);
         values.put(LeakGauge.FILES, (double) node.openFiles());
         values.put(LeakGauge.THREADS, (double) node.threads());
@@ -113,11 +115,11 @@ final class SoakMetricsSampler {
         LiveHeapHistogram heap = LiveHeapHistogram.of(children, pid);
         values.put(LeakGauge.HEAP, heap.bytes() / MIB);
         values.put(LeakGauge.OBJECTS, objectBytes(heap) / MIB);
-        stretch.ifPresent(name -> {
+        period.ifPresent(name -> {
             firstHeaps.putIfAbsent(name, heap);
             lastHeaps.put(name, heap);
         });
-        return new GaugeDriftTracker.Sample(minutes, node.name(), stretch, values);
+        return new GaugeDriftTracker.Sample(minutes, node.name(), period, values);
     }
 
     private static long objectBytes(LiveHeapHistogram heap) {
@@ -127,10 +129,10 @@ final class SoakMetricsSampler {
                 .sum();
     }
 
-    /** The classes whose objects have grown most in this stretch. */
-    List<String> grownClasses(String stretch) {
-        LiveHeapHistogram first = firstHeaps.get(stretch);
-        LiveHeapHistogram last = lastHeaps.get(stretch);
-        return first == null || last == null ? List.of() : last.grownSince(first, CLASSES_NAMED);
+    /** The classes whose heap usage grew most in this period. */
+    List<String> grownClasses(String period) {
+        LiveHeapHistogram first = firstHeaps.get(period);
+        LiveHeapHistogram last = lastHeaps.get(period);
+        return first == null || last == null ? List.of() : last.grownSince(first, REPORTED_CLASSES_MAX);
     }
 }

@@ -6,7 +6,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The periods of planned server downtime. Times are those of {@link System#nanoTime}. Thread-safe. */
 final class SoakOutageWindows {
-    /** Clients need this time to find the server again, and a member to catch up. */
+    /** The time after an outage for clients to reconnect and for a member to catch up. */
     private static final Duration RECOVERY = Duration.ofSeconds(8);
 
     private static final Duration BUSY_RECOVERY = Duration.ofSeconds(20);
@@ -14,12 +14,12 @@ final class SoakOutageWindows {
     /** The data loss window of a killed server that replies before fsync, with a margin for a busy machine. */
     private static final long UNSYNCED_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** Longer than any run, and short enough for differences of times. */
+    /** The placeholder length of an ongoing outage: longer than any run, but safe from overflow in subtractions. */
     private static final long OPEN_NANOS = Long.MAX_VALUE / 4;
 
     private record Outage(long begin, long end) {}
 
-    private final List<Outage> all = new CopyOnWriteArrayList<>();
+    private final List<Outage> killOutages = new CopyOnWriteArrayList<>();
 
     private final List<Outage> elections = new CopyOnWriteArrayList<>();
     private final long recoveryNanos;
@@ -32,39 +32,39 @@ final class SoakOutageWindows {
         recoveryNanos = (busyMachine ? BUSY_RECOVERY : RECOVERY).toNanos();
     }
 
-    /** An election without a kill has ended between these times. It excuses only messages of channels. */
-    void election(long from, long to) {
+    /** Records an unplanned leader election that completed in this interval. It excuses only lost pub/sub messages. */
+    void recordElection(long from, long to) {
         elections.add(new Outage(from - recoveryNanos, to));
     }
 
     /** Only one thread begins and ends outages. */
     void begin(long nanos) {
-        all.add(new Outage(nanos, nanos + OPEN_NANOS));
+        killOutages.add(new Outage(nanos, nanos + OPEN_NANOS));
     }
 
     void end(long nanos) {
-        all.set(all.size() - 1, new Outage(all.getLast().begin(), nanos));
+        killOutages.set(killOutages.size() - 1, new Outage(killOutages.getLast().begin(), nanos));
     }
 
-    /** Whether a request of this time may have failed or waited because of a kill. */
-    boolean disturbed(long from, long to) {
-        return overlaps(all, from - recoveryNanos, to);
+    /** Whether a request in this interval may have failed or been delayed by a kill. */
+    boolean overlapsOutage(long from, long to) {
+        return overlaps(killOutages, from - recoveryNanos, to);
     }
 
     /** The remaining recovery time of the last outage, which has ended; not positive if none. */
-    long recoveryLeft(long nanos) {
-        return all.isEmpty() ? 0 : all.getLast().end() + recoveryNanos - nanos;
+    long remainingRecoveryNanos(long nanos) {
+        return killOutages.isEmpty() ? 0 : killOutages.getLast().end() + recoveryNanos - nanos;
     }
 
-    /** Whether a write of this time may have been in the memory only when the server was killed. */
-    boolean unsynced(long from, long to) {
-        return all.stream()
+    /** Whether a write in this interval may not have been fsynced when the server was killed. */
+    boolean mayBeUnsynced(long from, long to) {
+        return killOutages.stream()
                 .anyMatch(each -> from - each.begin() <= UNSYNCED_NANOS && each.begin() - to <= UNSYNCED_NANOS);
     }
 
-    /** Whether a message of this time may have been on its way to a subscriber that lost its connection. */
-    boolean unheard(long from, long to) {
-        return disturbed(from, to + UNSYNCED_NANOS) || overlaps(elections, from - recoveryNanos, to);
+    /** Whether a pub/sub message in this interval may have been in flight to a subscriber that lost its connection. */
+    boolean mayBeUndelivered(long from, long to) {
+        return overlapsOutage(from, to + UNSYNCED_NANOS) || overlaps(elections, from - recoveryNanos, to);
     }
 
     private static boolean overlaps(List<Outage> outages, long from, long to) {

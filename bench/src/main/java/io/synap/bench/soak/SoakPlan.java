@@ -8,11 +8,12 @@ import java.util.Optional;
 /**
  * A soak run's load and timing. Immutable.
  *
- * @param stepsPerSecond of all families together; a step is a write and the check of an earlier one
+ * @param stepsPerSecond the total rate of all workloads; a step is one write and the verification of an earlier one
  * @param killEvery zero for no kills; empty for kills in the last quarter only
- * @param syncsWrites whether a kill may lose nothing; otherwise it may lose the writes of the last second
- * @param night whether the load also has jobs, a schedule, records of requests and incidents
- * @param busyMachine whether other programs may stall the servers, so that latency is reported and not judged
+ * @param syncsWrites whether every acknowledged write must survive a kill; otherwise the last second of writes may
+ *     be lost
+ * @param night whether the load includes jobs, a schedule, request records and incidents
+ * @param busyMachine whether other processes may stall the servers, so that latency is reported but not checked
  */
 public record SoakPlan(
         Duration length,
@@ -31,26 +32,26 @@ public record SoakPlan(
     private static final int LATE_KILLS = 4;
     private static final long LATE_KILL_MILLIS_MIN = 20_000;
 
-    /** In words, with the seed. */
+    /** Summarizes the plan in one line, including the seed. */
     public String describe() {
         return "%d s on %s, %d steps a second, kills: %d, seed %d"
                 .formatted(
                         length.toSeconds(),
                         nodes == 1 ? "a single server" : nodes + " nodes",
                         stepsPerSecond,
-                        kills().size(),
+                        killTimes().size(),
                         seed);
     }
 
     /**
-     * Below 1 at a low rate. It scales the loads that would need most of the CPU then, and the retention that would
-     * take longer than the warm-up to fill.
+     * A factor that drops below 1 at low rates. It scales down the fixed loads that would dominate the CPU, and the
+     * retention limits that would not fill within the warm-up.
      */
-    double share() {
+    double loadScale() {
         return Math.min(1, stepsPerSecond / LOW_RATE);
     }
 
-    Duration sampleEvery() {
+    Duration sampleInterval() {
         return Duration.ofMillis(Math.clamp(length.toMillis() / SAMPLES, SAMPLE_MILLIS_MIN, SAMPLE_MILLIS_MAX));
     }
 
@@ -59,25 +60,28 @@ public record SoakPlan(
         return nodes > 1 && killEvery.isPresent();
     }
 
-    /** Whether each gauge must be judged: the run has enough samples for it even if half of them are left out. */
-    boolean mustJudgeAll() {
-        return sparesMember() && length.minus(warmUp).dividedBy(sampleEvery()) >= 4L * GaugeDrift.SAMPLES_MIN;
+    /**
+     * Whether a gauge with too few samples fails the run. True if the run yields enough samples even when half are
+     * excluded.
+     */
+    boolean requiresAllGauges() {
+        return sparesMember() && length.minus(warmUp).dividedBy(sampleInterval()) >= 4L * GaugeDrift.SAMPLES_MIN;
     }
 
     /**
-     * Whether the kill with this index is that of the leader. The leader and a follower take turns. But a long run
-     * keeps its first leader for the first half, to show the leaks of that role.
+     * Whether the kill with this index targets the leader. Kills alternate between the leader and a follower, but a
+     * long run spares its first leader for the first half, to expose leaks in that role.
      */
     boolean killsLeader(int index) {
         Duration half = length.dividedBy(2);
-        long before = mustJudgeAll()
-                ? kills().stream().filter(at -> at.compareTo(half) < 0).count()
+        long before = requiresAllGauges()
+                ? killTimes().stream().filter(at -> at.compareTo(half) < 0).count()
                 : 0;
         return index >= before && (index - before) % 2 == 0;
     }
 
     /** The times of the kills, from the start of the load. A kill hides a leak, so by default they come last. */
-    List<Duration> kills() {
+    List<Duration> killTimes() {
         Duration quarter = length.dividedBy(4);
         Duration every =
                 killEvery.orElse(Duration.ofMillis(Math.max(quarter.toMillis() / LATE_KILLS, LATE_KILL_MILLIS_MIN)));

@@ -26,14 +26,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** One soak run: it starts the servers and the clients, samples, kills, and judges. Confined to the measuring thread. */
+/**
+ * Runs one soak test: starts the servers and clients, samples the leak gauges, kills servers on schedule, and evaluates
+ * the results. Confined to the measuring thread.
+ */
 public final class SoakRunner {
-    /** Longer than an election, so that the member has missed writes when it returns. */
-    private static final Duration MEMBER_AWAY = Duration.ofSeconds(5);
+    /** The downtime of a killed member. It exceeds an election, so that the member has to catch up on missed writes. */
+    private static final Duration MEMBER_DOWNTIME = Duration.ofSeconds(5);
 
     private static final int WARNINGS_SHOWN = 10;
 
-    /** With these, logs and retention reach their steady size in the first minute, instead of after hours. */
+    /** Server settings that bring logs and retention to their steady size within a minute instead of hours. */
     private static final String[] SETTINGS = {
         "persistence.segment_bytes=4mb",
         "persistence.snapshot.log_bytes=16mb",
@@ -61,7 +64,7 @@ public final class SoakRunner {
         sampler = new SoakMetricsSampler(run, children, driftTracker);
     }
 
-    /** The last row has failed if the run has found a fault. */
+    /** Runs the test, and returns the report rows. If a fault was detected, the last row is a failure. */
     public static List<BenchScenarioResult> run(
             SoakPlan plan, SynapLauncher synapLauncher, ChildProcessRegistry children, Consumer<String> progress)
             throws IOException, InterruptedException {
@@ -72,7 +75,7 @@ public final class SoakRunner {
                                 Stream.of(SETTINGS),
                                 plan.night() ? JobsAndAlertsLoad.SETTINGS.stream() : Stream.empty())
                         .toArray(String[]::new));
-        List<RestartableSynapNode> nodes = synapLauncher.nodes(options, "n", plan.nodes());
+        List<RestartableSynapNode> nodes = synapLauncher.createNodes(options, "n", plan.nodes());
         SoakContext run = new SoakContext(
                 plan,
                 nodes,
@@ -95,7 +98,7 @@ public final class SoakRunner {
     }
 
     private void load() throws IOException, InterruptedException {
-        RestartableSynapNode firstLeader = RestartableSynapNode.leader(run.nodes());
+        RestartableSynapNode firstLeader = RestartableSynapNode.awaitLeader(run.nodes());
         Optional<RestartableSynapNode> spared =
                 Optional.of(firstLeader).filter(_ -> run.plan().sparesMember());
         // The first sample loads classes in the servers, which is slow under load.
@@ -103,8 +106,8 @@ public final class SoakRunner {
         try (SoakClients clients = new SoakClients(run)) {
             clients.start(children);
             sampleAndKill(spared);
-            // The last checks are not repeated, so the load goes on while a kill may still fail a request.
-            TimeUnit.NANOSECONDS.sleep(run.outages().recoveryLeft(System.nanoTime()));
+            // The final checks are not retried, so the load continues until recovery from the last kill is over.
+            TimeUnit.NANOSECONDS.sleep(run.outages().remainingRecoveryNanos(System.nanoTime()));
             progress.accept("checking the last writes");
             clients.finish();
         }
@@ -114,9 +117,9 @@ public final class SoakRunner {
     private void sampleAndKill(Optional<RestartableSynapNode> spared) throws IOException, InterruptedException {
         long begin = System.nanoTime();
         long length = run.plan().length().toNanos();
-        long every = run.plan().sampleEvery().toNanos();
-        ArrayDeque<Duration> kills = new ArrayDeque<>(run.plan().kills());
-        for (long sample = every; System.nanoTime() - begin < length; ) {
+        long intervalNanos = run.plan().sampleInterval().toNanos();
+        ArrayDeque<Duration> kills = new ArrayDeque<>(run.plan().killTimes());
+        for (long sample = intervalNanos; System.nanoTime() - begin < length; ) {
             long kill = kills.isEmpty() ? Long.MAX_VALUE : kills.getFirst().toNanos();
             TimeUnit.NANOSECONDS.sleep(Math.min(Math.min(sample, kill), length) - (System.nanoTime() - begin));
             if (kill < sample) {
@@ -126,8 +129,8 @@ public final class SoakRunner {
                 long elapsed = System.nanoTime() - begin;
                 report(elapsed, sampler.sample(elapsed));
                 run.nodes().forEach(this::checkLog);
-                // If a sample or a restart takes long, the clients still get time without one.
-                sample = Math.max(sample + every, System.nanoTime() - begin + every / 2);
+                // Leaves at least half an interval between samples, even after a slow sample or restart.
+                sample = Math.max(sample + intervalNanos, System.nanoTime() - begin + intervalNanos / 2);
             }
         }
     }
@@ -151,37 +154,37 @@ public final class SoakRunner {
             node.requireAlive();
         }
         run.outages().begin(System.nanoTime());
-        RestartableSynapNode victim = victim(spared);
-        progress.accept("killing " + victim.name() + (run.nodes().size() > 1 && leaderIsNext() ? ", the leader" : ""));
+        RestartableSynapNode victim = chooseVictim(spared);
+        progress.accept("killing " + victim.name() + (run.nodes().size() > 1 && nextKillTargetsLeader() ? ", the leader" : ""));
         victim.kill();
         run.findings().add(Kind.SERVER_KILL);
         checkLog(victim);
         if (run.nodes().size() > 1) {
-            Thread.sleep(MEMBER_AWAY);
+            Thread.sleep(MEMBER_DOWNTIME);
         }
         RestartableSynapNode.start(List.of(victim));
-        var _ = RestartableSynapNode.leader(run.nodes());
+        var _ = RestartableSynapNode.awaitLeader(run.nodes());
         run.outages().end(System.nanoTime());
     }
 
-    private boolean leaderIsNext() {
+    private boolean nextKillTargetsLeader() {
         return run.plan().killsLeader((int) run.findings().count(Kind.SERVER_KILL));
     }
 
-    private RestartableSynapNode victim(Optional<RestartableSynapNode> spared) throws IOException {
-        RestartableSynapNode leader = RestartableSynapNode.leader(run.nodes());
-        List<RestartableSynapNode> allowed = run.nodes().stream()
+    private RestartableSynapNode chooseVictim(Optional<RestartableSynapNode> spared) throws IOException {
+        RestartableSynapNode leader = RestartableSynapNode.awaitLeader(run.nodes());
+        List<RestartableSynapNode> candidates = run.nodes().stream()
                 .filter(node -> !spared.equals(Optional.of(node)))
                 .toList();
-        if (run.nodes().size() > 1 && !leaderIsNext()) {
+        if (run.nodes().size() > 1 && !nextKillTargetsLeader()) {
             List<RestartableSynapNode> followers =
-                    allowed.stream().filter(node -> !node.equals(leader)).toList();
+                    candidates.stream().filter(node -> !node.equals(leader)).toList();
             return followers.get(random.nextInt(followers.size()));
         }
-        if (!allowed.contains(leader)) {
+        if (!candidates.contains(leader)) {
             drain(leader);
         }
-        return RestartableSynapNode.leader(allowed);
+        return RestartableSynapNode.awaitLeader(candidates);
     }
 
     private void drain(RestartableSynapNode leader) {
@@ -190,16 +193,16 @@ public final class SoakRunner {
                     .toCompletableFuture()
                     .join();
         } catch (CompletionException e) {
-            // The handover can end this connection before the answer.
+            // The leadership transfer can close this connection before the response arrives.
             if (!(e.getCause() instanceof IndeterminateException)) {
                 throw e;
             }
         }
     }
 
-    /** They often explain a fault, and the log is not kept. */
+    /** Prints a node's last warnings, which often explain a fault. The log itself is discarded. */
     private void showWarnings(RestartableSynapNode node) {
-        List<String> lines = node.logged("WARN");
+        List<String> lines = node.logLines("WARN");
         lines.stream()
                 .skip(Math.max(0, lines.size() - WARNINGS_SHOWN))
                 .forEach(line -> progress.accept(node.name() + ": " + line));
@@ -207,7 +210,7 @@ public final class SoakRunner {
 
     private void checkLog(RestartableSynapNode node) {
         // Ratis logs an error for each heartbeat that reaches a member while it starts.
-        node.logged("ERROR").stream()
+        node.logLines("ERROR").stream()
                 .filter(line -> !line.contains("ServerNotReadyException"))
                 .filter(reportedErrors::add)
                 .forEach(line -> run.findings().fault(Kind.ERROR, node.name() + " has logged " + line));

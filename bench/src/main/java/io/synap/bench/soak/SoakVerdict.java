@@ -17,16 +17,19 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The result of a run that has ended, as rows of a report. Confined to the measuring thread.
+ * Evaluates a finished soak run, and builds its report rows. Confined to the measuring thread.
  *
- * @param grownClasses names the classes that have grown on the heap in a stretch
+ * @param grownClasses returns the classes whose heap usage grew in a period
  */
 record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<String, List<String>> grownClasses) {
-    /** A client skips steps at twice this delay. So its latency stops growing, and would pass as flat. */
+    /**
+     * The absolute p99 limit. Runners skip steps at twice this lag, so an overloaded server's latency would plateau and
+     * pass the drift check.
+     */
     private static final double P99_MILLIS_MAX = 1_000;
 
     List<BenchScenarioResult> rows() {
-        List<BenchScenarioResult> rows = new ArrayList<>(List.of(load(), drift()));
+        List<BenchScenarioResult> rows = new ArrayList<>(List.of(loadRow(), drift()));
         List<String> faults = run.findings().faults();
         if (!faults.isEmpty()) {
             rows.add(new BenchScenarioResult.Failed("soak", String.join("; ", faults)));
@@ -34,7 +37,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         return rows;
     }
 
-    private BenchScenarioResult load() {
+    private BenchScenarioResult loadRow() {
         List<BenchmarkMetric> metrics = new ArrayList<>(List.of(
                 count(Kind.STEP, "steps", "steps", MetricDirection.HIGHER),
                 count(Kind.SKIPPED, "skipped, more than 2 s late", "steps", MetricDirection.LOWER),
@@ -57,46 +60,46 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
                 run.findings().fault(Kind.LATE, "the servers do not keep up with the rate; most steps were skipped");
             }
         }
-        run.latencies().byFamily().entrySet().stream()
+        run.latencies().byWorkload().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
-                .forEach(family ->
-                        metrics.add(latency(family.getKey(), family.getValue().getValueAtPercentile(99) / 1e3)));
+                .forEach(workload ->
+                        metrics.add(latency(workload.getKey(), workload.getValue().getValueAtPercentile(99) / 1e3)));
         if (run.findings().count(Kind.SERVER_KILL) > 0) {
-            double millis = run.latencies().longestDisturbedMicros() / 1e3;
+            double millis = run.latencies().outageLatencyMicrosMax() / 1e3;
             metrics.add(metric("kill.wait", "longest step around a kill", "ms", millis));
         }
         SoakPlan plan = run.plan();
-        String promise = plan.syncsWrites()
+        String guarantee = plan.syncsWrites()
                 ? "a kill may lose only messages of channels"
                 : "a kill may lose the writes of its last second, and messages of channels";
-        return new BenchScenarioResult.Measured("load", metrics, List.of(plan.describe() + "; " + promise));
+        return new BenchScenarioResult.Measured("load", metrics, List.of(plan.describe() + "; " + guarantee));
     }
 
-    private BenchmarkMetric latency(String family, double p99Millis) {
+    private BenchmarkMetric latency(String workload, double p99Millis) {
         if (p99Millis > P99_MILLIS_MAX
-                && run.latencies().canBeJudged()
+                && run.latencies().hasEnoughSamples()
                 && !run.plan().busyMachine()) {
             String text = ": the servers do not keep up with the rate; p99 is " + Math.round(p99Millis) + " ms";
-            run.findings().fault(Kind.LATE, family + text);
+            run.findings().fault(Kind.LATE, workload + text);
         }
-        return metric(family + ".p99", "step of " + family + ", p99", "ms", p99Millis);
+        return metric(workload + ".p99", "step of " + workload + ", p99", "ms", p99Millis);
     }
 
     private BenchScenarioResult drift() {
         List<BenchmarkMetric> metrics = new ArrayList<>();
-        Set<String> stretches = new LinkedHashSet<>();
-        List<String> unjudged = new ArrayList<>();
+        Set<String> periods = new LinkedHashSet<>();
+        List<String> undersampled = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         for (LeakGauge gauge : LeakGauge.values()) {
             if (run.plan().nodes() == 1 && (gauge == LeakGauge.RAFT || gauge == LeakGauge.RAFT_FILES)) {
                 continue;
             }
-            List<GaugeDriftTracker.PeriodDrift> judged = driftTracker.judge(gauge);
-            judged.forEach(each -> stretches.add(each.stretch()));
-            judged.stream()
-                    .filter(each -> each.drift().grows(run.plan().nodes() > 1))
+            List<GaugeDriftTracker.PeriodDrift> drifts = driftTracker.drifts(gauge);
+            drifts.forEach(each -> periods.add(each.stretch()));
+            drifts.stream()
+                    .filter(each -> each.drift().indicatesLeak(run.plan().nodes() > 1))
                     .forEach(each -> reportGrowth(each, notes));
-            judged.stream()
+            drifts.stream()
                     .map(GaugeDriftTracker.PeriodDrift::drift)
                     .max(Comparator.comparingDouble(GaugeDrift::growth))
                     .ifPresentOrElse(
@@ -108,16 +111,16 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
                                         gauge.unit(),
                                         worst.growth()));
                             },
-                            () -> unjudged.add(gauge.title()));
+                            () -> undersampled.add(gauge.title()));
         }
-        if (!stretches.isEmpty()) {
-            notes.add("judged: " + String.join(", ", stretches) + "; the figures are of the one that has grown most");
+        if (!periods.isEmpty()) {
+            notes.add("judged: " + String.join(", ", periods) + "; the figures are of the one that has grown most");
         }
-        if (!unjudged.isEmpty()) {
+        if (!undersampled.isEmpty()) {
             String text = "not judged, because no process has " + GaugeDrift.SAMPLES_MIN
-                    + " samples after its warm-up: " + String.join("; ", unjudged);
+                    + " samples after its warm-up: " + String.join("; ", undersampled);
             notes.add(text);
-            if (run.plan().mustJudgeAll()) {
+            if (run.plan().requiresAllGauges()) {
                 run.findings().fault(Kind.DRIFT, text);
             }
         }
@@ -131,13 +134,13 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
                         .toList());
     }
 
-    private void reportGrowth(GaugeDriftTracker.PeriodDrift judged, List<String> notes) {
-        GaugeDrift drift = judged.drift();
+    private void reportGrowth(GaugeDriftTracker.PeriodDrift periodDrift, List<String> notes) {
+        GaugeDrift drift = periodDrift.drift();
         String text = String.format(
                 Locale.ROOT,
                 "%s of %s keeps growing: %.1f, %.1f, %.1f %s",
                 drift.gauge().title(),
-                judged.stretch(),
+                periodDrift.stretch(),
                 drift.first(),
                 drift.middle(),
                 drift.last(),
@@ -147,7 +150,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
             return;
         }
         String classes = drift.gauge() == LeakGauge.HEAP || drift.gauge() == LeakGauge.OBJECTS
-                ? " " + grownClasses.apply(judged.stretch())
+                ? " " + grownClasses.apply(periodDrift.stretch())
                 : "";
         run.findings().fault(Kind.DRIFT, text + classes);
     }

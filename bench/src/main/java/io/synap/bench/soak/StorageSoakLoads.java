@@ -19,34 +19,37 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The loads on data that is read again: keys, collections, a room and logs. Each is confined to its runner. */
+/**
+ * Creates the soak loads that verify writes by reading them back: keys, collections, a room and logs. Each load is
+ * confined to its runner.
+ */
 final class StorageSoakLoads {
     /** The writes retained per load. */
     private static final int SIZE = 500;
 
     private static final int LOG_BATCHES = 20;
     private static final int LOG_LINES = 20;
-    private static final Duration LOG_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration LOG_SEARCH_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration LOG_PAUSE = Duration.ofMillis(200);
     private static final int TTL_MILLIS_MAX = 5_000;
 
     private StorageSoakLoads() {}
 
-    /** Over a WebSocket. Each step also writes a key that only its expiry removes. */
+    /** Writes keys over a WebSocket. Each step also writes a key that only its TTL removes. */
     static SoakLoad keys(SoakContext run, String name, SynapClient client) {
         BlockingKv<String> kv = client.kv().blocking();
         return new WriteReadBackLoad(
                 run.verifier(name),
                 SIZE,
                 (number, value) ->
-                        kv.get(slot(name, number)).filter(value::equals).isPresent(),
+                        kv.get(slotKey(name, number)).filter(value::equals).isPresent(),
                 (number, value) -> {
                     kv.set(name + ":expiring:" + number, value, Duration.ofMillis(1 + number * 37 % TTL_MILLIS_MAX));
-                    kv.set(slot(name, number), value);
+                    kv.set(slotKey(name, number), value);
                 });
     }
 
-    /** Keys over HTTP, through all nodes in turn. */
+    /** Writes keys over HTTP, round-robin across the nodes. */
     static SoakLoad http(SoakContext run, String name, HttpClient http) {
         return new WriteReadBackLoad(
                 run.verifier(name),
@@ -58,10 +61,10 @@ final class StorageSoakLoads {
     }
 
     private static HttpRequest.Builder request(SoakContext run, String name, long number, String query) {
-        // The number of writes that are kept is no multiple of three, so another member reads what one has written.
-        long turn = query.isEmpty() ? number : number + SIZE;
+        // SIZE is not a multiple of three, so a key is read on a different member than the one that wrote it.
+        long nodeIndex = query.isEmpty() ? number : number + SIZE;
         return HttpRequest.newBuilder(URI.create(
-                        "http://127.0.0.1:" + run.node(turn).httpPort() + "/api/v1/kv/" + slot(name, number) + query))
+                        "http://127.0.0.1:" + run.node(nodeIndex).httpPort() + "/api/v1/kv/" + slotKey(name, number) + query))
                 .timeout(SoakContext.DEADLINE);
     }
 
@@ -74,7 +77,7 @@ final class StorageSoakLoads {
         return response.body();
     }
 
-    /** A hash, a list, a sorted set and a set in turn, over the Redis protocol. */
+    /** Rotates writes over a hash, a list, a sorted set and a set, using RESP. */
     static SoakLoad collections(SoakContext run, String name, Resp resp) {
         return new WriteReadBackLoad(
                 run.verifier(name),
@@ -88,7 +91,7 @@ final class StorageSoakLoads {
                     case 2 ->
                         resp.call("ZSCORE", name + ":sorted", value).text().equals(Long.toString(number));
                     default ->
-                        resp.call("SISMEMBER", set(name, number), value).text().equals("1");
+                        resp.call("SISMEMBER", setKey(name, number), value).text().equals("1");
                 },
                 (number, value) -> {
                     switch ((int) (number % 4)) {
@@ -102,15 +105,18 @@ final class StorageSoakLoads {
                             resp.call("ZADD", name + ":sorted", Long.toString(number), value);
                         }
                         default -> {
-                            resp.call("DEL", set(name, number + SIZE));
-                            resp.call("SADD", set(name, number), value);
+                            resp.call("DEL", setKey(name, number + SIZE));
+                            resp.call("SADD", setKey(name, number), value);
                         }
                     }
                 });
     }
 
-    /** One set is written, the one before is read, and the third one is deleted. */
-    private static String set(String name, long number) {
+    /**
+     * Returns one of three rotating set keys: the current one is written, the previous one is read, and the next one is
+     * deleted.
+     */
+    private static String setKey(String name, long number) {
         return name + ":set:" + number / SIZE % 3;
     }
 
@@ -139,7 +145,7 @@ final class StorageSoakLoads {
         }
     }
 
-    /** Batches of lines, each of which the search must find. */
+    /** Ingests batches of log lines, and verifies that search finds each batch. */
     static SoakLoad logs(SoakContext run, String name, SynapClient client) {
         BlockingLogs logs = client.logs().blocking();
         logs.createProject(name);
@@ -148,8 +154,8 @@ final class StorageSoakLoads {
                 verifier,
                 LOG_BATCHES,
                 (number, _) -> {
-                    // The worker and the index are behind after a restart.
-                    long deadline = System.nanoTime() + LOG_PATIENCE.toNanos();
+                    // Retries, because ingestion and indexing lag after a restart.
+                    long deadline = System.nanoTime() + LOG_SEARCH_TIMEOUT.toNanos();
                     while (logs.search(name, "batch" + number, LogFilter.all(), LOG_LINES)
                                     .records()
                                     .size()
@@ -175,25 +181,25 @@ final class StorageSoakLoads {
         return lines;
     }
 
-    private static String slot(String name, long number) {
+    private static String slotKey(String name, long number) {
         return name + ":" + number % SIZE;
     }
 
-    /** A connection of the Redis protocol that continues with the next node after a failure. */
+    /** A RESP connection that fails over to the next node after an error. */
     static final class Resp implements AutoCloseable {
         private final SoakContext run;
-        private long turn;
+        private long nodeIndex;
         private @Nullable BenchRespClient client;
 
-        Resp(SoakContext run, long turn) {
+        Resp(SoakContext run, long nodeIndex) {
             this.run = run;
-            this.turn = turn;
+            this.nodeIndex = nodeIndex;
         }
 
         BenchRespReply call(String... words) throws IOException {
             try {
                 if (client == null) {
-                    client = new BenchRespClient(run.node(turn++).port());
+                    client = new BenchRespClient(run.node(nodeIndex++).port());
                 }
                 BenchRespReply reply = client.call(words);
                 if (reply.isError()) {

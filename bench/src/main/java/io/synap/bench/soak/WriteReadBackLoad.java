@@ -3,8 +3,8 @@ package io.synap.bench.soak;
 import java.io.IOException;
 
 /**
- * A load on stored data with a bounded size: each step checks the oldest write and then replaces it. So each write is
- * read some seconds later, and across a kill if one comes between. Confined to its runner's thread.
+ * A load over a fixed-size ring of writes: each step verifies the oldest write and then replaces it. Every write is
+ * thus read back some seconds later, possibly across a kill. Confined to its runner's thread.
  */
 record WriteReadBackLoad(AckedWriteVerifier writeVerifier, int size, Lookup lookup, AckedWriteVerifier.Write write)
         implements SoakLoad {
@@ -16,24 +16,24 @@ record WriteReadBackLoad(AckedWriteVerifier writeVerifier, int size, Lookup look
 
     @Override
     public void step() throws IOException, InterruptedException {
-        if (writeVerifier.written() >= size) {
-            check(writeVerifier.written() - size);
+        if (writeVerifier.writeCount() >= size) {
+            check(writeVerifier.writeCount() - size);
         }
         writeVerifier.write(write);
     }
 
     @Override
     public void finish() throws IOException, InterruptedException {
-        for (long number : writeVerifier.open()) {
+        for (long number : writeVerifier.unverified()) {
             check(number);
         }
     }
 
     private void check(long number) throws IOException, InterruptedException {
         if (lookup.has(number, writeVerifier.value(number))) {
-            writeVerifier.found(number);
+            writeVerifier.markVerified(number);
         } else {
-            writeVerifier.missing(number);
+            writeVerifier.markMissing(number);
         }
     }
 }

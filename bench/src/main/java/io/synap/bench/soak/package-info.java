@@ -1,7 +1,7 @@
 /**
- * A long run with load on all families, churn, slow consumers and kills. Reading order: {@code SoakRunner},
- * {@code SoakClients} for the load, {@code AckedWriteVerifier} for the check of acknowledged writes, {@code GaugeDrift}
- * for the check of leaks.
+ * The soak test: a long run with mixed workloads, churn, slow consumers and kills. Reading order: {@code SoakRunner},
+ * {@code SoakClients} for the load, {@code AckedWriteVerifier} for lost-write detection, {@code GaugeDrift} for leak
+ * detection.
  */
 @NullMarked
 package io.synap.bench.soak;

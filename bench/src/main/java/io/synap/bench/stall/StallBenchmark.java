@@ -19,14 +19,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The longest wait of a second client's GET on the same event loop, while one command works on a large value. The commands are in
- * {@code stalls.txt}. Confined to the measuring thread.
+ * Measures event loop stalls: the maximum GET latency of a second client while one command processes a large value. The
+ * commands are in {@code stalls.txt}. Confined to the measuring thread.
  */
 public final class StallBenchmark implements BenchmarkScenario {
     private static final int ITEMS_MAX = 1_000_000;
     private static final int WARM_UP_ITEMS = 40_000;
     private static final Duration PROBE_PAUSE = Duration.ofMillis(1);
-    /** Memory is freed after the reply, so the probe continues. */
+    /** The time that probing continues after the reply, because the server frees memory afterwards. */
     private static final Duration AFTER_REPLY = Duration.ofMillis(20);
 
     @Override
@@ -34,11 +34,11 @@ public final class StallBenchmark implements BenchmarkScenario {
         env.assumeStartable();
         int items = (int) Math.min(ITEMS_MAX, env.settings().keys());
         List<BenchServer> servers = env.start(
-                env.sources(),
+                env.providers(),
                 BenchPersistenceMode.EVERYSEC,
                 options -> options.withSettings("server.event_loops=1")
                         .withRedisOptions("--auto-aof-rewrite-percentage", "0"));
-        for (BenchServer server : env.turns(0, servers)) {
+        for (BenchServer server : env.inRoundOrder(0, servers)) {
             if (server.name().equals(SynapLauncher.NAME)) {
                 run(env, server, WARM_UP_ITEMS, false);
             }
@@ -47,30 +47,30 @@ public final class StallBenchmark implements BenchmarkScenario {
         env.note("%,d keys, members or messages; one sample; one event loop; fsync each second", items);
     }
 
-    private static void run(BenchmarkEnvironment env, BenchServer server, int items, boolean measures)
+    private static void run(BenchmarkEnvironment env, BenchServer server, int items, boolean isRecorded)
             throws IOException {
-        boolean ours = server.name().equals(SynapLauncher.NAME);
+        boolean isSynap = server.name().equals(SynapLauncher.NAME);
         try (BenchRespClient client = server.connect();
                 BenchRespClient probe = server.connect()) {
             StallStep.Executor executor = new StallStep.Executor(server, client, items);
             boolean applies = true;
             for (String line : script()) {
                 if (line.startsWith("==")) {
-                    applies = ours || !line.endsWith("only Synap");
+                    applies = isSynap || !line.endsWith("only Synap");
                     var _ = client.text("FLUSHALL");
                     continue;
                 }
                 StallStep step = StallStep.parse(line);
-                if (!applies || !(ours || step.isResp())) {
+                if (!applies || !(isSynap || step.isResp())) {
                     continue;
                 }
-                if (measures && !step.title().isEmpty()) {
+                if (isRecorded && !step.title().isEmpty()) {
                     double millis = longestWaitMillis(probe, executor, step);
                     String id = step.title().toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
                     env.versusRedis("stalls." + id, step.title(), "ms")
                             .unguarded()
                             .add(server.name(), millis);
-                    env.say("%-6s %7.1f ms  %s", server.name(), millis, step.title());
+                    env.printProgress("%-6s %7.1f ms  %s", server.name(), millis, step.title());
                 } else {
                     executor.execute(step);
                 }

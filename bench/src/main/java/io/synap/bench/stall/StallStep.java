@@ -44,10 +44,10 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
     }
 
     boolean isResp() {
-        return !isHttp() && !isNamed();
+        return !isHttp() && !isWebSocketCommand();
     }
 
-    private boolean isNamed() {
+    private boolean isWebSocketCommand() {
         return words.getFirst().contains(".");
     }
 
@@ -74,8 +74,8 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             List<String> words = step.words();
             if (step.isHttp()) {
                 http.discard(words.get(0), words.get(1), words.get(2));
-            } else if (step.isNamed()) {
-                sendNamed(words);
+            } else if (step.isWebSocketCommand()) {
+                sendOverWebSocket(words);
             } else if (step.options().containsKey("until")) {
                 poll(step.options().get("until"), words.toArray(String[]::new));
             } else if (words.getFirst().equals("DUMP")) {
@@ -86,7 +86,7 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             }
         }
 
-        private void sendNamed(List<String> words) {
+        private void sendOverWebSocket(List<String> words) {
             Arguments arguments = new Arguments();
             for (String word : words.subList(1, words.size())) {
                 String[] pair = word.split("=", 2);
@@ -120,7 +120,7 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
                 }
                 client.send();
                 for (; commands > 0; commands--) {
-                    client.skip();
+                    client.skipReply();
                 }
             }
         }
@@ -139,7 +139,7 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
 
         private void add(BenchRespRequest request, List<String> words, int item) {
             for (String word : words) {
-                request.word(
+                request.argument(
                         switch (word) {
                             case "$N" -> Integer.toString(items);
                             case "$HALF" -> Integer.toString(items / 2);

@@ -93,8 +93,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The list of all suites and their rows, for {@code --suite} and for the subcommands. A further suite is an entry here
- * and the text of its method in {@link BenchmarkSuite}. Thread-safe, no state.
+ * The registry of all suites and their rows, for {@code --suite} and the subcommands. To add a suite, add an entry here
+ * and its methodology in {@link BenchmarkSuite}. Thread-safe, no state.
  */
 public final class BenchSuiteRegistry {
     /**
@@ -109,8 +109,8 @@ public final class BenchSuiteRegistry {
             return suite.id();
         }
 
-        SuitePlan plan(ChildProcessRegistry children, SuitePlan.Ours ours, CompetitorSelection competitorSelection) {
-            SuitePlan plan = new SuitePlan(children, ours, competitorSelection);
+        SuitePlan plan(ChildProcessRegistry children, SuitePlan.Ours synap, CompetitorSelection competitorSelection) {
+            SuitePlan plan = new SuitePlan(children, synap, competitorSelection);
             planner.accept(plan);
             return plan;
         }
@@ -129,12 +129,12 @@ public final class BenchSuiteRegistry {
         }
     }
 
-    /** See {@link BenchRunSettings}. */
+    /** A suite's defaults for the sizes in {@link BenchRunSettings}. */
     public record Sizes(long keys, int seconds) {}
 
     private static final int MEMBERS = 3;
 
-    // The subcommands kv and replica also measure rows of other suites, which therefore have their sizes.
+    // Shared sizes, because the kv and replica subcommands also run rows of other suites.
     private static final Sizes KEYS = new Sizes(5_000_000, 3);
     private static final Sizes QUICK_KEYS = new Sizes(200_000, 2);
     private static final Sizes REPLICAS = new Sizes(10_000_000, 4);
@@ -185,7 +185,7 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::pubSub),
             new Entry(
                     BenchmarkSuite.HTTP,
-                    "GET and PUT over HTTP, beside a bare Vert.x handler and the GET of Redis and Valkey.",
+                    "GET and PUT over HTTP, compared with a bare Vert.x handler and the GET of Redis and Valkey.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
                     BenchSuiteRegistry::http),
@@ -203,7 +203,7 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::client),
             new Entry(
                     BenchmarkSuite.SCALING,
-                    "The cost of a key, a connection, a group and a node, and predictions from them beside"
+                    "The cost of a key, a connection, a group and a node, with predictions checked against"
                             + " measurements.",
                     new Sizes(0, 10),
                     new Sizes(0, 2),
@@ -216,13 +216,13 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::replica),
             new Entry(
                     BenchmarkSuite.SYNC,
-                    "Replicas that are behind, compared with Redis: a copy of all data, a slow replica.",
+                    "Full sync and slow replicas, compared with Redis.",
                     REPLICAS,
                     QUICK_REPLICAS,
                     BenchSuiteRegistry::sync),
             new Entry(
                     BenchmarkSuite.CLUSTER,
-                    "Quorum writes, failover, fan-out and growth, beside etcd, RabbitMQ and NATS JetStream.",
+                    "Quorum writes, failover, fan-out and growth, compared with etcd, RabbitMQ and NATS JetStream.",
                     new Sizes(0, 3),
                     new Sizes(0, 2),
                     BenchSuiteRegistry::cluster),
@@ -234,52 +234,53 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::logs),
             new Entry(
                     BenchmarkSuite.FEATURES,
-                    "The cost of TLS, logins, rate limits and traces; long lists; an idle server.",
+                    "The overhead of TLS, authentication, rate limiting and tracing; long lists; an idle server.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
                     BenchSuiteRegistry::features));
 
     private BenchSuiteRegistry() {}
 
-    public static Optional<Entry> named(String name) {
+    public static Optional<Entry> findByName(String name) {
         return ALL.stream().filter(entry -> entry.name().equals(name)).findFirst();
     }
 
     /**
-     * The rows to measure in each suite that has any. A row without the name of a suite is measured where it is usual,
-     * and only otherwise where it is on request.
+     * Selects the rows to measure, by suite. An unqualified row runs in the suites where it is a default row; if there
+     * is none, it runs where it is optional.
      *
-     * @param asked as {@code ROW} or {@code SUITE.ROW}; if empty, the usual rows, or with {@code everything} all rows
-     * @throws IllegalArgumentException if no suite has an asked row
+     * @param requested names as {@code ROW} or {@code SUITE.ROW}; if empty, the default rows, or all rows with
+     *     {@code includeOptional}
+     * @throws IllegalArgumentException if no suite has a requested row
      */
-    public static Map<Entry, List<String>> choose(
+    public static Map<Entry, List<String>> selectRows(
             List<Entry> suites,
-            List<String> asked,
-            boolean everything,
+            List<String> requested,
+            boolean includeOptional,
             ChildProcessRegistry children,
-            SuitePlan.Ours ours) {
-        Set<String> usualAnywhere = new HashSet<>();
-        suites.forEach(suite -> usualAnywhere.addAll(
-                suite.plan(children, ours, CompetitorSelection.NONE).usualRows()));
+            SuitePlan.Ours synap) {
+        Set<String> allDefaultRows = new HashSet<>();
+        suites.forEach(suite -> allDefaultRows.addAll(
+                suite.plan(children, synap, CompetitorSelection.NONE).defaultRows()));
         Map<Entry, List<String>> chosen = new LinkedHashMap<>();
-        Set<String> known = new LinkedHashSet<>();
-        Set<String> unknown = new LinkedHashSet<>(asked);
+        Set<String> validNames = new LinkedHashSet<>();
+        Set<String> unknown = new LinkedHashSet<>(requested);
         for (Entry suite : suites) {
-            SuitePlan plan = suite.plan(children, ours, CompetitorSelection.NONE);
+            SuitePlan plan = suite.plan(children, synap, CompetitorSelection.NONE);
             List<String> all = List.copyOf(plan.rows().keySet());
-            List<String> usual = plan.usualRows();
+            List<String> defaultRows = plan.defaultRows();
             String prefix = suite.name() + ".";
-            all.forEach(row -> known.add(suites.size() == 1 ? row : prefix + row));
-            for (String name : asked.isEmpty() ? (everything ? all : usual) : asked) {
+            all.forEach(row -> validNames.add(suites.size() == 1 ? row : prefix + row));
+            for (String name : requested.isEmpty() ? (includeOptional ? all : defaultRows) : requested) {
                 String row = name.startsWith(prefix) ? name.substring(prefix.length()) : name;
-                if (usualAnywhere.contains(name) ? usual.contains(row) : all.contains(row)) {
+                if (allDefaultRows.contains(name) ? defaultRows.contains(row) : all.contains(row)) {
                     chosen.computeIfAbsent(suite, _ -> new ArrayList<>()).add(row);
                     unknown.remove(name);
                 }
             }
         }
         if (!unknown.isEmpty()) {
-            throw new IllegalArgumentException("unknown row " + String.join(", ", unknown) + "; the rows are " + known);
+            throw new IllegalArgumentException("unknown row " + String.join(", ", unknown) + "; the rows are " + validNames);
         }
         return chosen;
     }
@@ -299,13 +300,13 @@ public final class BenchSuiteRegistry {
         plan.peer("memcached").ifPresent(addTo(stores, "memcached", new Store(Protocol.MEMCACHED, false)));
         plan.peer("hazelcast").ifPresent(addTo(stores, "Hazelcast", new Store(Protocol.HAZELCAST, true)));
         plan.peer("infinispan").ifPresent(addTo(stores, "Infinispan", new Store(Protocol.RESP, true)));
-        plan.besideRedis()
+        plan.compareWithRedis()
                 .add("memory", new KeyMemoryBenchmark())
                 .add("stores", new KvStoresBenchmark(stores))
                 .add("latency", new LatencyBenchmark("latency", "GET and SET", LoadProtocol.KEYS, 25_000));
-        plan.offer(BenchSuiteRegistry::http);
-        plan.offer(BenchSuiteRegistry::size);
-        plan.offer(BenchSuiteRegistry::collections);
+        plan.addOptionalRows(BenchSuiteRegistry::http);
+        plan.addOptionalRows(BenchSuiteRegistry::size);
+        plan.addOptionalRows(BenchSuiteRegistry::collections);
     }
 
     private static void throughput(SuitePlan plan, String name, BenchPersistenceMode persistence, Work... works) {
@@ -313,7 +314,7 @@ public final class BenchSuiteRegistry {
     }
 
     private static void size(SuitePlan plan) {
-        plan.besideRedis()
+        plan.compareWithRedis()
                 .add("growth", new KeyspaceGrowthBenchmark())
                 .add("restart", new RestartBenchmark())
                 .add("snapshot", new SnapshotLatencyBenchmark())
@@ -321,13 +322,13 @@ public final class BenchSuiteRegistry {
     }
 
     private static void collections(SuitePlan plan) {
-        plan.besideRedis().add("collections", new CollectionsBenchmark());
+        plan.compareWithRedis().add("collections", new CollectionsBenchmark());
     }
 
     private static void queues(SuitePlan plan) {
         List<BenchmarkTarget<BrokerBenchClient>> targets = plan.targets(new SynapQueueBenchClient());
 
-        for (BenchServerProvider peer : plan.likeRedis()) {
+        for (BenchServerProvider peer : plan.redisCompatiblePeers()) {
             targets.add(new BenchmarkTarget<>(title(peer) + " list", peer, new RedisListBenchClient()));
         }
 
@@ -355,7 +356,7 @@ public final class BenchSuiteRegistry {
                         producers.add(new BenchmarkTarget<>("KafkaProducer", kafka, new KafkaProducerClient(kafka))));
         List<BenchmarkTarget<BrokerBenchClient>> appenders =
                 Stream.concat(targets.stream(), producers.stream().skip(1)).toList();
-        plan.besideRedis()
+        plan.compareWithRedis()
                 .add("append", new BrokerThroughputBenchmark("stream.append", Spec.APPEND, appenders))
                 .add("bulk", new BrokerThroughputBenchmark("stream.bulk", Spec.BULK_APPEND, producers))
                 .add("read", new BrokerThroughputBenchmark("stream.read", Spec.READ, targets))
@@ -398,7 +399,7 @@ public final class BenchSuiteRegistry {
     }
 
     private static void http(SuitePlan plan) {
-        plan.besideRedis()
+        plan.compareWithRedis()
                 .add("http", new HttpBenchmark())
                 .add("bare", new BareVertxBenchmark(List.of(KeyRequest.HTTP_GET, KeyRequest.HTTP_PUT)))
                 .add("first-seconds", new FirstSecondsBenchmark(KeyRequest.HTTP_GET))
@@ -425,12 +426,12 @@ public final class BenchSuiteRegistry {
     }
 
     private static void replica(SuitePlan plan) {
-        plan.besideRedis().add("lag", new ReplicationLagBenchmark()).add("cost", new ReplicationOverheadBenchmark());
-        plan.offer(BenchSuiteRegistry::sync);
+        plan.compareWithRedis().add("lag", new ReplicationLagBenchmark()).add("cost", new ReplicationOverheadBenchmark());
+        plan.addOptionalRows(BenchSuiteRegistry::sync);
     }
 
     private static void sync(SuitePlan plan) {
-        plan.besideRedis().add("sync", new FullSyncBenchmark()).add("slow", new SlowReplicaBenchmark());
+        plan.compareWithRedis().add("sync", new FullSyncBenchmark()).add("slow", new SlowReplicaBenchmark());
     }
 
     private static void cluster(SuitePlan plan) {
@@ -444,12 +445,12 @@ public final class BenchSuiteRegistry {
                 .ifPresent(addTo(queues, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
         plan.peer(BaselineClusterLauncher.NAME, MEMBERS)
                 .ifPresent(addTo(keys, BaselineClusterLauncher.NAME, new KeyWriteBenchClient(Protocol.RESP)));
-        List<BenchmarkTarget<FailoverClient>> failing = plan.targets(KvFailoverClient.SYNAP);
-        plan.peer("etcd", MEMBERS).ifPresent(addTo(failing, "etcd", KvFailoverClient.ETCD));
-        plan.peer("nats", MEMBERS).ifPresent(addTo(failing, "NATS JetStream", new JetStreamFailoverClient()));
+        List<BenchmarkTarget<FailoverClient>> failoverTargets = plan.targets(KvFailoverClient.SYNAP);
+        plan.peer("etcd", MEMBERS).ifPresent(addTo(failoverTargets, "etcd", KvFailoverClient.ETCD));
+        plan.peer("nats", MEMBERS).ifPresent(addTo(failoverTargets, "NATS JetStream", new JetStreamFailoverClient()));
         plan.add("set", new BrokerThroughputBenchmark("cluster.set", Spec.SET, keys))
                 .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
-                .add("failover", new FailoverBenchmark(failing))
+                .add("failover", new FailoverBenchmark(failoverTargets))
                 .add("kills", new LeaderKillBenchmark())
                 .add("subscribers", new ClusterFanoutBenchmark())
                 .add("keys", new ClusterKvBenchmark())
@@ -471,15 +472,15 @@ public final class BenchSuiteRegistry {
 
     private static void features(SuitePlan plan) {
         FeatureOverheadBenchmark.ALL.forEach(row -> plan.add(row.name(), row));
-        plan.besideRedis()
+        plan.compareWithRedis()
                 .add("lists", ApiBenchmarkContext.row(ApiBenchmarkScripts::lists))
                 .add("idle", new IdleServerBenchmark("features", true));
     }
 
-    /** Synap and the peers that can stand in for Redis, all with the same client. */
+    /** Returns targets for Synap and the Redis-compatible peers, all with the same client. */
     private static <C> List<BenchmarkTarget<C>> withRedis(SuitePlan plan, C client) {
         List<BenchmarkTarget<C>> targets = plan.targets(client);
-        plan.likeRedis().forEach(peer -> targets.add(new BenchmarkTarget<>(title(peer), peer, client)));
+        plan.redisCompatiblePeers().forEach(peer -> targets.add(new BenchmarkTarget<>(title(peer), peer, client)));
         return targets;
     }
 

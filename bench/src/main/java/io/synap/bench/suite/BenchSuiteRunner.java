@@ -19,21 +19,21 @@ import java.util.Optional;
  */
 public record BenchSuiteRunner(
         ChildProcessRegistry children, SuitePlan.Ours ours, BenchRunSettings runSettings, PrintWriter progress) {
-    /** @param versions of the peers, for the description of the machine */
+    /** The results of a suite. @param versions the peer versions, for the machine description */
     public record Outcome(List<BenchScenarioResult> rows, String versions) {}
 
-    /** @param rows names from {@link SuitePlan#rows} */
+    /** Measures the given rows of a suite. @param rows names from {@link SuitePlan#rows} */
     public Outcome run(BenchSuiteRegistry.Entry suite, List<String> rows, CompetitorSelection competitorSelection)
             throws InterruptedException {
         SuitePlan plan = suite.plan(children, ours, competitorSelection);
-        plan.notes().forEach(this::say);
+        plan.notes().forEach(this::printProgress);
         List<String> versions = new ArrayList<>();
-        for (BenchServerProvider peer : plan.used().values()) {
+        for (BenchServerProvider peer : plan.usedPeers().values()) {
             versions.add(version(peer));
         }
         List<BenchScenarioResult> results = new ArrayList<>();
         for (String row : rows) {
-            say(suite.name() + ": " + row);
+            printProgress(suite.name() + ": " + row);
             measure(suite, row, competitorSelection, results);
         }
         return new Outcome(results, versions.isEmpty() ? "no peers" : String.join(", ", versions));
@@ -43,7 +43,7 @@ public record BenchSuiteRunner(
         try {
             return peer.version();
         } catch (IOException | MeasurementException e) {
-            say(peer.name() + " does not tell its version: " + e.getMessage());
+            printProgress(peer.name() + " does not tell its version: " + e.getMessage());
             return peer.name() + " of unknown version";
         }
     }
@@ -57,9 +57,9 @@ public record BenchSuiteRunner(
         BenchmarkScenario benchmarkScenario = plan.rows().get(name);
         BenchScenarioResult result =
                 benchmarkScenario == null ? new BenchScenarioResult.Skipped(name, "it needs a peer") : measure(name, benchmarkScenario, env);
-        Optional<String> peer = env.turn().filter(plan.used()::containsKey);
+        Optional<String> peer = env.activeServer().filter(plan.usedPeers()::containsKey);
         if (result instanceof BenchScenarioResult.Failed failed && peer.isPresent()) {
-            say("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
+            printProgress("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
             measure(suite, name, competitorSelection.without(peer.get()), results);
             results.add(new BenchScenarioResult.Failed(name + " with " + peer.get(), failed.reason()));
         } else {
@@ -79,7 +79,7 @@ public record BenchSuiteRunner(
         }
     }
 
-    private void say(String line) {
+    private void printProgress(String line) {
         progress.println(line);
         progress.flush();
     }

@@ -18,29 +18,29 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The rows of a suite, and the servers that it has asked for. Confined to the measuring thread. */
+/** Collects the rows of a suite and the servers that they need. Confined to the measuring thread. */
 public final class SuitePlan {
-    /** Creates the source of Synap. */
+    /** A factory for Synap's server provider. */
     public interface Ours {
-        /** @param members 1 for a single server */
-        BenchServerProvider source(int members);
+        /** Creates the provider. @param members the cluster size; 1 for a standalone server */
+        BenchServerProvider provider(int members);
     }
 
     private final ChildProcessRegistry children;
-    private final Ours ours;
+    private final Ours synapFactory;
     private final CompetitorSelection competitorSelection;
-    private final Map<String, BenchServerProvider> used = new LinkedHashMap<>();
+    private final Map<String, BenchServerProvider> usedPeers = new LinkedHashMap<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final Map<String, BenchmarkScenario> rows = new LinkedHashMap<>();
-    private final Set<String> onRequest = new HashSet<>();
-    private BenchServerProvider measured;
-    private List<BenchServerProvider> theirs = List.of();
+    private final Set<String> optionalRows = new HashSet<>();
+    private BenchServerProvider synap;
+    private List<BenchServerProvider> peers = List.of();
 
-    SuitePlan(ChildProcessRegistry children, Ours ours, CompetitorSelection competitorSelection) {
+    SuitePlan(ChildProcessRegistry children, Ours synapFactory, CompetitorSelection competitorSelection) {
         this.children = children;
-        this.ours = ours;
+        this.synapFactory = synapFactory;
         this.competitorSelection = competitorSelection;
-        measured = ours.source(1);
+        synap = synapFactory.provider(1);
     }
 
     /** The peer with this name in the catalogue; empty if it was not chosen or is not installed. */
@@ -49,40 +49,40 @@ public final class SuitePlan {
     }
 
     Optional<BenchServerProvider> peer(String name, int members) {
-        competitorSelection.missing(name).ifPresent(notes::add);
-        Optional<BenchServerProvider> source = competitorSelection.source(name, children, members);
-        source.ifPresent(found -> used.put(name, found));
+        competitorSelection.notInstalledNote(name).ifPresent(notes::add);
+        Optional<BenchServerProvider> source = competitorSelection.provider(name, children, members);
+        source.ifPresent(provider -> usedPeers.put(name, provider));
         return source;
     }
 
-    /** The peers that can stand in for Redis. */
-    List<BenchServerProvider> likeRedis() {
-        return competitorSelection.resp().stream().flatMap(name -> peer(name).stream()).toList();
+    /** Returns the selected Redis-compatible peers. */
+    List<BenchServerProvider> redisCompatiblePeers() {
+        return competitorSelection.respPeerNames().stream().flatMap(name -> peer(name).stream()).toList();
     }
 
-    Map<String, BenchServerProvider> used() {
-        return used;
+    Map<String, BenchServerProvider> usedPeers() {
+        return usedPeers;
     }
 
     Set<String> notes() {
         return notes;
     }
 
-    /** Makes the peers that can stand in for Redis the other sources of all rows. */
-    SuitePlan besideRedis() {
-        theirs = likeRedis();
+    /** Compares Synap with the Redis-compatible peers in all rows. */
+    SuitePlan compareWithRedis() {
+        peers = redisCompatiblePeers();
         return this;
     }
 
-    /** Makes Synap a cluster in all rows, and a single server their other source. */
+    /** Runs Synap as a cluster in all rows, with a standalone Synap server as its peer. */
     void asCluster(int members) {
-        theirs = List.of(measured);
-        measured = ours.source(members);
+        peers = List.of(synap);
+        synap = synapFactory.provider(members);
     }
 
-    /** A mutable list that begins with Synap. */
+    /** Returns a mutable target list that contains only Synap. */
     <C> List<BenchmarkTarget<C>> targets(C client) {
-        return new ArrayList<>(List.of(new BenchmarkTarget<>(measured.name(), measured, client)));
+        return new ArrayList<>(List.of(new BenchmarkTarget<>(synap.name(), synap, client)));
     }
 
     /** Adds a row, unless its name is taken. */
@@ -92,10 +92,10 @@ public final class SuitePlan {
     }
 
     /** Adds the rows of another suite. {@code --suite} measures them only if {@code --rows} names them. */
-    void offer(Consumer<SuitePlan> suite) {
-        int own = rows.size();
+    void addOptionalRows(Consumer<SuitePlan> suite) {
+        int existingCount = rows.size();
         suite.accept(this);
-        rows.keySet().stream().skip(own).forEach(onRequest::add);
+        rows.keySet().stream().skip(existingCount).forEach(optionalRows::add);
     }
 
     /** The rows by their names, in the order of measurement. */
@@ -104,11 +104,11 @@ public final class SuitePlan {
     }
 
     /** The rows that {@code --suite} measures without {@code --rows}. */
-    List<String> usualRows() {
-        return rows.keySet().stream().filter(name -> !onRequest.contains(name)).toList();
+    List<String> defaultRows() {
+        return rows.keySet().stream().filter(name -> !optionalRows.contains(name)).toList();
     }
 
     BenchmarkEnvironment environment(BenchWorkloadSettings settings, PrintWriter progress) {
-        return new BenchmarkEnvironment(children, measured, theirs, settings, progress);
+        return new BenchmarkEnvironment(children, synap, peers, settings, progress);
     }
 }

@@ -1,4 +1,4 @@
-/** The registry of suites, and how the rows of one are measured. */
+/** The suite registry, and the runner that measures a suite's rows. */
 @NullMarked
 package io.synap.bench.suite;
 

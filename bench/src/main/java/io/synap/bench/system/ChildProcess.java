@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * Stopping it also stops its descendants, because a launcher script may not use {@code exec}. Thread-safe.
  */
 public final class ChildProcess {
-    private static final int LINES_KEPT = 200;
+    private static final int TAIL_LINES_MAX = 200;
     private static final long POLL_NANOS = 2_000_000;
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -100,27 +100,27 @@ public final class ChildProcess {
 
     /** Sends SIGTERM, and SIGKILL after the timeout. Returns true if all processes ended without SIGKILL. */
     public boolean stop(Duration timeout) {
-        List<ProcessHandle> family = family();
-        family.forEach(ProcessHandle::destroy);
-        if (allEnd(family, timeout)) {
+        List<ProcessHandle> tree = processTree();
+        tree.forEach(ProcessHandle::destroy);
+        if (awaitExit(tree, timeout)) {
             return true;
         }
         // The processes are listed again, with the parent first, so that it starts no more children.
-        List<ProcessHandle> left =
-                Stream.concat(family().stream(), family.stream()).toList();
-        left.forEach(ProcessHandle::destroyForcibly);
-        allEnd(left, KILL_TIMEOUT);
+        List<ProcessHandle> survivors =
+                Stream.concat(processTree().stream(), tree.stream()).toList();
+        survivors.forEach(ProcessHandle::destroyForcibly);
+        awaitExit(survivors, KILL_TIMEOUT);
         return false;
     }
 
-    /** Sends SIGKILL, and waits for the end. */
+    /** Sends SIGKILL to the process tree, and waits for it to exit. */
     public void kill() {
-        List<ProcessHandle> family = family();
-        family.forEach(ProcessHandle::destroyForcibly);
-        allEnd(family, KILL_TIMEOUT);
+        List<ProcessHandle> tree = processTree();
+        tree.forEach(ProcessHandle::destroyForcibly);
+        awaitExit(tree, KILL_TIMEOUT);
     }
 
-    private List<ProcessHandle> family() {
+    private List<ProcessHandle> processTree() {
         return Stream.concat(Stream.of(process.toHandle()), process.descendants())
                 .toList();
     }
@@ -129,9 +129,9 @@ public final class ChildProcess {
      * Polls, because {@link ProcessHandle#onExit} of a process completes only after its output was read, and that takes
      * as long as any orphan keeps the pipe open.
      */
-    private static boolean allEnd(List<ProcessHandle> family, Duration timeout) {
+    private static boolean awaitExit(List<ProcessHandle> tree, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        while (family.stream().anyMatch(ProcessHandle::isAlive)) {
+        while (tree.stream().anyMatch(ProcessHandle::isAlive)) {
             if (System.nanoTime() - deadline > 0) {
                 return false;
             }
@@ -144,20 +144,20 @@ public final class ChildProcess {
         try (BufferedReader reader =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-                keep(line);
+                appendToTail(line);
                 if (line.startsWith("ready")) {
                     ready.complete(line);
                 }
             }
         } catch (IOException e) {
-            keep("(output lost: " + e.getMessage() + ")");
+            appendToTail("(output lost: " + e.getMessage() + ")");
         }
         ready.completeExceptionally(new IOException("end of output"));
     }
 
-    private void keep(String line) {
+    private void appendToTail(String line) {
         synchronized (tail) {
-            if (tail.size() == LINES_KEPT) {
+            if (tail.size() == TAIL_LINES_MAX) {
                 tail.removeFirst();
             }
             tail.addLast(line);

@@ -15,8 +15,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All processes and temporary folders of the benchmark. They are stopped and deleted when it succeeds, fails, or is
- * interrupted with Ctrl-C. A process that is started after closing is stopped at once. Thread-safe.
+ * Tracks all child processes and temporary folders of a benchmark. They are stopped and deleted when it succeeds,
+ * fails, or is interrupted with Ctrl-C. Starting a process after closing throws an exception. Thread-safe.
  */
 public final class ChildProcessRegistry implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
@@ -37,16 +37,17 @@ public final class ChildProcessRegistry implements AutoCloseable {
     }
 
     /**
-     * Ctrl-C and SIGTERM run the shutdown hook while the main thread is still measuring; both may close this object.
+     * Registers a shutdown hook that closes this registry on Ctrl-C or SIGTERM, possibly concurrently with the main
+     * thread.
      */
-    public ChildProcessRegistry closedAtExit() {
+    public ChildProcessRegistry withShutdownHook() {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "stop-children"));
         return this;
     }
 
     /** Starts a process on the CPUs of the servers; its standard output and error are read as one stream. */
     public ChildProcess start(ProcessBuilder builder) throws IOException {
-        return startGenerator(builder.command(pinning.server(builder.command())));
+        return startGenerator(builder.command(pinning.pinToServerCpus(builder.command())));
     }
 
     /** As {@link #start}, on the CPUs of this process. */
@@ -59,7 +60,7 @@ public final class ChildProcessRegistry implements AutoCloseable {
             child = new ChildProcess(builder.redirectErrorStream(true));
             processes.add(child);
         }
-        child.onExit(() -> forget(child));
+        child.onExit(() -> unregister(child));
         return child;
     }
 
@@ -84,7 +85,7 @@ public final class ChildProcessRegistry implements AutoCloseable {
         return folder;
     }
 
-    /** Deletes the folder now, because the data of five million keys should not stay until the last row. */
+    /** Deletes a folder immediately, so that large data sets do not occupy the disk until the last row. */
     public void delete(Path folder) {
         deleteTree(folder);
         synchronized (this) {
@@ -92,22 +93,22 @@ public final class ChildProcessRegistry implements AutoCloseable {
         }
     }
 
-    private synchronized void forget(ChildProcess child) {
+    private synchronized void unregister(ChildProcess child) {
         processes.remove(child);
     }
 
     @Override
     public void close() {
         List<ChildProcess> running;
-        List<Path> left;
+        List<Path> remainingFolders;
         synchronized (this) {
             closed = true;
             running = List.copyOf(processes).reversed();
-            left = List.copyOf(folders);
+            remainingFolders = List.copyOf(folders);
             folders.clear();
         }
         running.forEach(child -> child.stop(STOP_TIMEOUT));
-        left.forEach(ChildProcessRegistry::deleteTree);
+        remainingFolders.forEach(ChildProcessRegistry::deleteTree);
     }
 
     private static void deleteTree(Path root) {

@@ -13,8 +13,8 @@ import java.lang.invoke.MethodHandle;
  * a measurement of a second. Thread-safe, no state.
  */
 final class CpuClock {
-    private static final MethodHandle CLOCK_OF_PROCESS = function("clock_getcpuclockid");
-    private static final MethodHandle TIME_OF_CLOCK = function("clock_gettime");
+    private static final MethodHandle CLOCK_GETCPUCLOCKID = function("clock_getcpuclockid");
+    private static final MethodHandle CLOCK_GETTIME = function("clock_gettime");
 
     private CpuClock() {}
 
@@ -23,8 +23,8 @@ final class CpuClock {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment clock = arena.allocate(ValueLayout.JAVA_INT);
             MemorySegment time = arena.allocate(ValueLayout.JAVA_LONG, 2);
-            if (!call(CLOCK_OF_PROCESS, Math.toIntExact(pid), clock)
-                    || !call(TIME_OF_CLOCK, clock.get(ValueLayout.JAVA_INT, 0), time)) {
+            if (!call(CLOCK_GETCPUCLOCKID, Math.toIntExact(pid), clock)
+                    || !call(CLOCK_GETTIME, clock.get(ValueLayout.JAVA_INT, 0), time)) {
                 throw new IOException("the process " + pid + " has ended");
             }
             return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000

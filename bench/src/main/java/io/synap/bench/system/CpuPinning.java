@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public record CpuPinning(List<Integer> servers, List<Integer> generator) {
     public static final CpuPinning NONE = new CpuPinning(List.of(), List.of());
     /**
-     * With fewer cores a server would have a single one. Its compiler, its log writer and the processes that it forks
-     * would then interrupt its requests, which happens on no machine that it is run on.
+     * The minimum core count for pinning by default. Below it a server would get one core, where its JIT compiler, log
+     * writer and forks would preempt requests, unlike in production.
      */
     private static final int CORES_MIN = 4;
 
@@ -30,24 +30,27 @@ public record CpuPinning(List<Integer> servers, List<Integer> generator) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The pinning for this machine.
+     * Chooses the pinning for this machine.
      *
-     * @param wanted null to pin if the machine is large enough
-     * @throws IllegalArgumentException if it is wanted but not possible
+     * @param requested whether to pin; null to pin only if there are enough cores
+     * @throws IllegalArgumentException if pinning is requested but impossible
      */
-    public static CpuPinning choose(@Nullable Boolean wanted) throws IOException {
-        if (!ExecutableFinder.installed(TASKSET)) {
-            if (Objects.equals(wanted, true)) {
+    public static CpuPinning choose(@Nullable Boolean requested) throws IOException {
+        if (!ExecutableFinder.isInstalled(TASKSET)) {
+            if (Objects.equals(requested, true)) {
                 throw new IllegalArgumentException("taskset is not installed");
             }
             return NONE;
         }
-        return split(cores(), wanted);
+        return split(cores(), requested);
     }
 
-    /** Gives half of the cores to each side. The threads of a core stay together, because they share its units. */
-    static CpuPinning split(List<List<Integer>> cores, @Nullable Boolean wanted) {
-        if (!Objects.requireNonNullElse(wanted, cores.size() >= CORES_MIN)) {
+    /**
+     * Splits the cores evenly between servers and generator. SMT siblings stay together, because they share execution
+     * units.
+     */
+    static CpuPinning split(List<List<Integer>> cores, @Nullable Boolean requested) {
+        if (!Objects.requireNonNullElse(requested, cores.size() >= CORES_MIN)) {
             return NONE;
         }
         if (cores.size() < 2) {
@@ -94,15 +97,15 @@ public record CpuPinning(List<Integer> servers, List<Integer> generator) {
         }
     }
 
-    /** The command, on the CPUs of the servers. taskset becomes the program, so the process id is that of the server. */
-    List<String> server(List<String> command) {
+    /** Wraps a command to run on the server CPUs. taskset execs the program, so the process id is the server's. */
+    List<String> pinToServerCpus(List<String> command) {
         return servers.isEmpty()
                 ? command
                 : Stream.concat(Stream.of(TASKSET, "--cpu-list", list(servers)), command.stream())
                         .toList();
     }
 
-    /** For the description of the machine. */
+    /** Describes the pinning for the report's machine line. */
     public String describe() {
         return servers.isEmpty()
                 ? "nothing pinned"

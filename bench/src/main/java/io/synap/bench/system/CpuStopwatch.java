@@ -7,7 +7,7 @@ public final class CpuStopwatch {
     private static final long PID = ProcessHandle.current().pid();
 
     private final ServerCpuClock server;
-    private final long nanos = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final long serverMicros;
     private final long generatorMicros;
 
@@ -16,10 +16,10 @@ public final class CpuStopwatch {
         serverMicros = server.micros();
         generatorMicros = CpuClock.micros(PID);
     }
-    /** The times so far, divided among this many operations. */
-    public OperationCost per(long count) throws IOException {
+    /** Returns the throughput and the CPU time per operation, for this many operations since creation. */
+    public OperationCost costPerOperation(long count) throws IOException {
         return new OperationCost(
-                count * 1e9 / (System.nanoTime() - nanos),
+                count * 1e9 / (System.nanoTime() - startNanos),
                 (double) (server.micros() - serverMicros) / count,
                 (double) (CpuClock.micros(PID) - generatorMicros) / count);
     }

@@ -45,7 +45,7 @@ public final class ExecutableFinder {
         }
     }
 
-    public static boolean installed(String name) {
+    public static boolean isInstalled(String name) {
         return find(name).isPresent();
     }
 }

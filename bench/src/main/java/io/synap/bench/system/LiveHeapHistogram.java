@@ -18,7 +18,7 @@ public record LiveHeapHistogram(Map<String, Long> bytesByClass) {
     /** The collector leaves some dead space in place, as objects of these classes. */
     private static final String FILLER = "jdk.internal.vm.Filler";
 
-    /** Stops the JVM for a collection and a walk through its heap. */
+    /** Takes a histogram, which pauses the target JVM for a full GC and a heap walk. */
     public static LiveHeapHistogram of(ChildProcessRegistry children, long pid)
             throws IOException, InterruptedException {
         ProcessBuilder jcmd = new ProcessBuilder(

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The kernel's cache of files. Thread-safe, no state. */
+/** Evicts files from the kernel's page cache. Thread-safe, no state. */
 public final class PageCache {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -67,14 +67,18 @@ public final class TcpSocketStats {
         return sentSince(earlier, (_, _) -> true);
     }
 
-    /** @param counted takes the process ids of the sender and the receiver */
-    public long sentSince(TcpSocketStats earlier, BiPredicate<Long, Long> counted) {
+    /**
+     * Returns the bytes sent between selected processes.
+     *
+     * @param filter tests the process ids of the sender and the receiver
+     */
+    public long sentSince(TcpSocketStats earlier, BiPredicate<Long, Long> filter) {
         long bytes = 0;
         for (Map.Entry<Ports, Socket> each : sockets.entrySet()) {
             Socket sender = each.getValue();
             Socket receiver = sockets.get(each.getKey().reversed());
             Socket before = earlier.sockets.get(each.getKey());
-            if (receiver != null && counted.test(sender.pid(), receiver.pid())) {
+            if (receiver != null && filter.test(sender.pid(), receiver.pid())) {
                 bytes += sender.sentBytes() - (before == null ? 0 : before.sentBytes());
             }
         }

@@ -11,27 +11,30 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The CPU time of some processes in nanoseconds, from the scheduler's statistics of their threads. The time of a whole
- * process has steps of 10 ms, and includes the JIT compilers. Confined to one thread.
+ * Samples the CPU time of processes in nanoseconds, from per-thread scheduler statistics. The per-process time in /proc
+ * has only 10 ms resolution, and includes the JIT compiler threads. Confined to one thread.
  */
 public final class ThreadCpuSampler {
-    /** The CPU time so far, in nanoseconds. */
+    /**
+     * The cumulative CPU nanoseconds of the JIT compiler threads ({@code compiling}) and of all other threads
+     * ({@code work}).
+     */
     public record Reading(long work, long compiling) {}
 
     private final List<Path> processes;
-    private final Map<Path, Long> seen = new HashMap<>();
+    private final Map<Path, Long> lastNanosByThread = new HashMap<>();
     /** The CPU time of each thread between the last two readings, by the thread's name. */
     private final Map<String, List<Long>> lastInterval = new HashMap<>();
 
     private long work;
     private long compiling;
 
-    /** @param processes their folders in /proc */
+    /** Creates a sampler. @param processes the {@code /proc/PID} folders of the processes */
     public ThreadCpuSampler(List<Path> processes) {
         this.processes = List.copyOf(processes);
     }
 
-    /** A thread that has ended counts with its time at the last reading. */
+    /** Takes a reading. A thread that has exited contributes its time as of the previous reading. */
     public Reading read() throws IOException {
         lastInterval.clear();
         for (Path process : processes) {
@@ -56,22 +59,22 @@ public final class ThreadCpuSampler {
         try {
             String statistics = Files.readString(thread.resolve("schedstat"));
             long nanos = Long.parseLong(statistics.substring(0, statistics.indexOf(' ')));
-            long more = nanos - seen.getOrDefault(thread, 0L);
-            if (more > 0) {
-                // The kernel keeps 15 bytes of "C2 CompilerThread0".
+            long deltaNanos = nanos - lastNanosByThread.getOrDefault(thread, 0L);
+            if (deltaNanos > 0) {
+                // The kernel truncates "C2 CompilerThread0" to 15 bytes.
                 String name = Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1);
                 lastInterval
                         .computeIfAbsent(name.strip(), _ -> new ArrayList<>())
-                        .add(more);
+                        .add(deltaNanos);
                 if (name.contains(" CompilerThre")) {
-                    compiling += more;
+                    compiling += deltaNanos;
                 } else {
-                    work += more;
+                    work += deltaNanos;
                 }
             }
-            seen.put(thread, nanos);
+            lastNanosByThread.put(thread, nanos);
         } catch (IOException e) {
-            seen.remove(thread);
+            lastNanosByThread.remove(thread);
         }
     }
 }

@@ -28,10 +28,10 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     /** Receives each complete message on the loop's thread; the bytes are valid during the call. */
     @FunctionalInterface
     public interface Listener {
-        void message(BenchWebSocket link, byte[] bytes, int from, int length);
+        void message(BenchWebSocket socket, byte[] bytes, int from, int length);
 
         /** The connection has ended or is unusable. By default the measurement fails. */
-        default void failed(RuntimeException reason) {
+        default void onFailure(RuntimeException reason) {
             throw reason;
         }
     }
@@ -47,7 +47,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
 
     private @Nullable SelectionKey key;
 
-    /** Counts the pings of all links in the loop; only the loop's thread writes it. */
+    /** Counts the pings of all sockets in the loop; only the loop's thread writes it. */
     private final AtomicLong pings;
 
     BenchWebSocket(SocketChannel channel, Listener listener, long number, AtomicLong pings) {
@@ -57,7 +57,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
         this.pings = pings;
     }
 
-    /** From now on the selector reports when data can be read. */
+    /** Switches to non-blocking mode, and registers for reads. */
     void register(Selector selector) throws IOException {
         channel.configureBlocking(false);
         key = channel.register(selector, SelectionKey.OP_READ, this);
@@ -70,14 +70,14 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     /** Stops reading, and tells the listener. */
     void fail(RuntimeException reason) {
         key().cancel();
-        listener.failed(reason);
+        listener.onFailure(reason);
     }
 
     void close() throws IOException {
         channel.close();
     }
 
-    /** Reads the available data once, with a buffer that all links of a loop share. */
+    /** Reads the available data once, into a buffer that all sockets of a loop share. */
     void read(byte[] shared) throws IOException {
         int read = channel.read(ByteBuffer.wrap(shared));
         if (read < 0) {
@@ -98,16 +98,16 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     @Override
     public void ping(byte[] bytes, int from, int length) {
         pings.setRelease(pings.getPlain() + 1);
-        frame(FINAL_PONG, bytes, from, length);
+        sendFrame(FINAL_PONG, bytes, from, length);
     }
 
     /** Sends a text frame, now or as soon as the socket accepts it. */
     public void send(byte[] bytes, int length) {
-        frame(FINAL_TEXT, bytes, 0, length);
+        sendFrame(FINAL_TEXT, bytes, 0, length);
     }
 
-    private void frame(int first, byte[] bytes, int from, int length) {
-        ByteBuffer out = roomFor(HEADER_BYTES_MAX + length);
+    private void sendFrame(int first, byte[] bytes, int from, int length) {
+        ByteBuffer out = ensureCapacity(HEADER_BYTES_MAX + length);
         out.put((byte) first);
         if (length <= SHORT_MAX) {
             out.put((byte) (MASKED | length));
@@ -131,7 +131,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     }
 
     /** The buffer for unsent data, with room for this many bytes. */
-    private ByteBuffer roomFor(int bytes) {
+    private ByteBuffer ensureCapacity(int bytes) {
         if (unsent.remaining() < bytes) {
             if (unsent.position() > UNSENT_BYTES_MAX) {
                 throw new MeasurementException("the server does not read from a WebSocket");
@@ -141,14 +141,14 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
         return unsent;
     }
 
-    /** Writes unsent data; waits for the socket if it does not accept everything. */
+    /** Writes buffered data, and registers for OP_WRITE if the socket does not accept all of it. */
     void flush() {
         try {
             unsent.flip();
             channel.write(unsent);
-            boolean all = !unsent.hasRemaining();
+            boolean fullyWritten = !unsent.hasRemaining();
             unsent.compact();
-            var _ = key().interestOps(all ? SelectionKey.OP_READ : SelectionKey.OP_READ | SelectionKey.OP_WRITE);
+            var _ = key().interestOps(fullyWritten ? SelectionKey.OP_READ : SelectionKey.OP_READ | SelectionKey.OP_WRITE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -51,7 +51,7 @@ public final class CheckedSubscriber implements BenchWebSocket.Listener {
     }
 
     @Override
-    public void message(BenchWebSocket link, byte[] bytes, int from, int length) {
+    public void message(BenchWebSocket socket, byte[] bytes, int from, int length) {
         receive(bytes, from, from + length);
     }
 
@@ -61,35 +61,35 @@ public final class CheckedSubscriber implements BenchWebSocket.Listener {
             return;
         }
         int epochAt = JsonByteScanner.find(CURSOR, bytes, from, to) + CURSOR.length;
-        long eventOffset = JsonByteScanner.number(bytes, JsonByteScanner.find(HYPHEN, bytes, epochAt, to) + 1, to);
-        int number = Math.toIntExact(JsonByteScanner.number(bytes, numberAt + NUMBER.length, to));
+        long eventOffset = JsonByteScanner.parseNumber(bytes, JsonByteScanner.find(HYPHEN, bytes, epochAt, to) + 1, to);
+        int number = Math.toIntExact(JsonByteScanner.parseNumber(bytes, numberAt + NUMBER.length, to));
         if (received.get(number)) {
             repeated++;
         } else if (eventOffset <= offset) {
             reordered++;
         }
         received.set(number);
-        epoch = JsonByteScanner.number(bytes, epochAt, to);
+        epoch = JsonByteScanner.parseNumber(bytes, epochAt, to);
         offset = Math.max(offset, eventOffset);
     }
 
     @Override
-    public synchronized void failed(RuntimeException reason) {
+    public synchronized void onFailure(RuntimeException reason) {
         disconnected++;
         failure = Optional.of(String.valueOf(reason.getMessage()));
     }
 
-    /** Why the server has ended its current connection, if it has. */
+    /** The reason why the current connection failed; empty if it has not. */
     public synchronized Optional<String> failure() {
         return failure;
     }
 
-    /** Whether it has this event or a later one. */
-    public synchronized boolean reached(int number) {
+    /** Whether this event or a later one was received. */
+    public synchronized boolean hasReached(int number) {
         return received.length() > number;
     }
 
-    /** Begins another connection, and returns the query that continues after the last event. */
+    /** Clears the failure before a reconnect, and returns the query string that resumes after the last event. */
     public synchronized String resume() {
         failure = Optional.empty();
         return offset < 0 ? "from=first" : "cursor=" + epoch + "-" + offset;

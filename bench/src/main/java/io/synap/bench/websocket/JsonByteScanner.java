@@ -7,35 +7,35 @@ import java.nio.charset.StandardCharsets;
  * state.
  */
 final class JsonByteScanner {
-    private static final int SHOWN_BYTES = 200;
+    private static final int EXCERPT_BYTES_MAX = 200;
 
     private JsonByteScanner() {}
 
-    /** The first position of the part between two positions; -1 if it is not found. */
-    static int find(byte[] piece, byte[] bytes, int from, int to) {
-        int last = to - piece.length;
+    /** Returns the first index of the pattern in the range, or -1. */
+    static int find(byte[] pattern, byte[] bytes, int from, int to) {
+        int last = to - pattern.length;
         for (int at = from; at <= last; at++) {
-            if (bytes[at] == piece[0] && isAt(piece, bytes, at)) {
+            if (bytes[at] == pattern[0] && isAt(pattern, bytes, at)) {
                 return at;
             }
         }
         return -1;
     }
 
-    /** The last position of the part between two positions; -1 if it is not found. */
-    static int findLast(byte[] piece, byte[] bytes, int from, int to) {
-        for (int at = to - piece.length; at >= from; at--) {
-            if (bytes[at] == piece[0] && isAt(piece, bytes, at)) {
+    /** Returns the last index of the pattern in the range, or -1. */
+    static int findLast(byte[] pattern, byte[] bytes, int from, int to) {
+        for (int at = to - pattern.length; at >= from; at--) {
+            if (bytes[at] == pattern[0] && isAt(pattern, bytes, at)) {
                 return at;
             }
         }
         return -1;
     }
 
-    /** Whether the part is at this position; the array must be long enough. */
-    static boolean isAt(byte[] piece, byte[] bytes, int at) {
-        for (int i = 0; i < piece.length; i++) {
-            if (bytes[at + i] != piece[i]) {
+    /** Whether the pattern occurs at this index; the array must be long enough. */
+    static boolean isAt(byte[] pattern, byte[] bytes, int at) {
+        for (int i = 0; i < pattern.length; i++) {
+            if (bytes[at + i] != pattern[i]) {
                 return false;
             }
         }
@@ -43,7 +43,7 @@ final class JsonByteScanner {
     }
 
     /** The number whose digits start at this position. */
-    static long number(byte[] bytes, int from, int to) {
+    static long parseNumber(byte[] bytes, int from, int to) {
         long number = 0;
         for (int at = from; at < to && bytes[at] >= '0' && bytes[at] <= '9'; at++) {
             number = number * 10 + (bytes[at] - '0');
@@ -51,8 +51,8 @@ final class JsonByteScanner {
         return number;
     }
 
-    /** A text for error messages. */
-    static String shown(byte[] bytes, int from, int length) {
-        return new String(bytes, from, Math.min(length, SHOWN_BYTES), StandardCharsets.UTF_8);
+    /** Returns a truncated excerpt for error messages. */
+    static String excerpt(byte[] bytes, int from, int length) {
+        return new String(bytes, from, Math.min(length, EXCERPT_BYTES_MAX), StandardCharsets.UTF_8);
     }
 }

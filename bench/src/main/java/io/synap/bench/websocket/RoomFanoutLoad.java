@@ -73,32 +73,32 @@ public final class RoomFanoutLoad implements AutoCloseable {
         private int mark;
 
         @Override
-        public void message(BenchWebSocket link, byte[] bytes, int from, int length) {
+        public void message(BenchWebSocket socket, byte[] bytes, int from, int length) {
             long now = System.nanoTime();
             int to = from + length;
             if (from + mark + MARK.length > to || !JsonByteScanner.isAt(MARK, bytes, from + mark)) {
-                int found = JsonByteScanner.find(MARK, bytes, from, to);
-                if (found < 0) {
-                    other(bytes, from, length);
+                int markIndex = JsonByteScanner.find(MARK, bytes, from, to);
+                if (markIndex < 0) {
+                    handleNonEvent(bytes, from, length);
                     return;
                 }
-                mark = found - from;
+                mark = markIndex - from;
             }
             int at = from + mark + MARK.length;
-            long number = JsonByteScanner.number(bytes, at, at + NUMBER_DIGITS);
+            long number = JsonByteScanner.parseNumber(bytes, at, at + NUMBER_DIGITS);
             if (number < next) {
                 throw new MeasurementException("event " + number + " was received twice or out of order");
             }
             next = number + 1;
             int nanosAt = at + NUMBER_DIGITS + 1;
-            long due = JsonByteScanner.number(bytes, nanosAt, Math.min(nanosAt + NANOS_DIGITS, to));
+            long due = JsonByteScanner.parseNumber(bytes, nanosAt, Math.min(nanosAt + NANOS_DIGITS, to));
             latencies.recordValue(Math.clamp(now - due, 0, LATENCY_NANOS_MAX));
             received.setRelease(received.getPlain() + 1);
         }
 
-        private void other(byte[] bytes, int from, int length) {
+        private void handleNonEvent(byte[] bytes, int from, int length) {
             if (JsonByteScanner.find(CONNECTED, bytes, from, from + length) < 0) {
-                throw new MeasurementException("not an event: " + JsonByteScanner.shown(bytes, from, length));
+                throw new MeasurementException("not an event: " + JsonByteScanner.excerpt(bytes, from, length));
             }
             connected.setRelease(connected.getPlain() + 1);
         }
@@ -126,14 +126,14 @@ public final class RoomFanoutLoad implements AutoCloseable {
         long count = duration.toMillis() * eventsPerSecond / TimeUnit.SECONDS.toMillis(1);
         CpuStopwatch watch = new CpuStopwatch(cpu);
         append(count, eventsPerSecond, appender);
-        long due = count * watchers.size();
-        var _ = loop.await(() -> received.getAcquire() - receivedBefore >= due, DRAIN_TIMEOUT);
+        long expectedDeliveries = count * watchers.size();
+        var _ = loop.await(() -> received.getAcquire() - receivedBefore >= expectedDeliveries, DRAIN_TIMEOUT);
 
         long deliveries = received.getAcquire() - receivedBefore;
         if (deliveries == 0) {
             throw new MeasurementException("no event arrived");
         }
-        return new Outcome(latency, deliveries, due - deliveries, watch.per(deliveries));
+        return new Outcome(latency, deliveries, expectedDeliveries - deliveries, watch.costPerOperation(deliveries));
     }
 
     private void append(long count, int eventsPerSecond, Appender appender) throws IOException, InterruptedException {
@@ -141,12 +141,12 @@ public final class RoomFanoutLoad implements AutoCloseable {
         long start = System.nanoTime();
         for (long i = 0; i < count; i++) {
             long due = start + i * period;
-            for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
-                LockSupport.parkNanos(left);
+            for (long remainingNanos = due - System.nanoTime(); remainingNanos > 0; remainingNanos = due - System.nanoTime()) {
+                LockSupport.parkNanos(remainingNanos);
             }
             appender.append(data(appended, due));
             appended++;
-            loop.pass(Duration.ZERO);
+            loop.runFor(Duration.ZERO);
         }
     }
 

@@ -19,15 +19,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Any number of WebSockets to one server. They are opened one after another; one thread reads all of them and answers
- * pings. If one is closed, its listener is told. Confined to the measuring thread, except for the reading thread.
+ * An event loop for many client WebSockets. They are opened sequentially; one thread reads all of them and replies to
+ * pings. A socket's listener is notified if its connection fails. Confined to the measuring thread, except for the
+ * reader thread.
  */
 public final class WebSocketEventLoop implements AutoCloseable {
     private static final int READ_BYTES = 1 << 17;
-    private static final int SOURCES = 8;
+    private static final int SOURCE_ADDRESSES = 8;
     /**
-     * The pause between two turns, so that one turn reads many frames; otherwise the server would wake this thread for
-     * each frame. It is part of every measured latency.
+     * The pause between polls, so that one poll reads many frames; otherwise the server would wake this thread for each
+     * frame. It is part of every measured latency.
      */
     private static final Duration PAUSE = Duration.ofNanos(500_000);
 
@@ -36,7 +37,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
     private final int port;
     private final long pauseNanos;
     private final Selector selector = Selector.open();
-    private final List<BenchWebSocket> links = new ArrayList<>();
+    private final List<BenchWebSocket> sockets = new ArrayList<>();
     private final LoadThreads reader = new LoadThreads(1);
 
     // Shared with the reading thread.
@@ -65,26 +66,26 @@ public final class WebSocketEventLoop implements AutoCloseable {
     /** Opens a WebSocket to another member of the server's cluster. */
     BenchWebSocket open(int memberPort, String path, String first, BenchWebSocket.Listener listener)
             throws IOException {
-        byte[] source = {127, 0, 0, (byte) (2 + links.size() % SOURCES)};
+        byte[] source = {127, 0, 0, (byte) (2 + sockets.size() % SOURCE_ADDRESSES)};
         WebSocketUpgradeResult upgradeResult =
                 WebSocketUpgradeResult.open(memberPort, InetAddress.getByAddress(source), path);
-        BenchWebSocket link = new BenchWebSocket(upgradeResult.channel(), listener, links.size(), pings);
-        links.add(link);
+        BenchWebSocket link = new BenchWebSocket(upgradeResult.channel(), listener, sockets.size(), pings);
+        sockets.add(link);
         pendingRegistrations.add(new PendingRegistration(link, upgradeResult.rest(), first));
         selector.wakeup();
         return link;
     }
 
     /** Waits this long, or throws the exception of the reading thread. */
-    public void pass(Duration time) throws IOException, InterruptedException {
-        reader.pass(time);
+    public void runFor(Duration time) throws IOException, InterruptedException {
+        reader.runFor(time);
     }
 
     /** Opens this many more WebSockets, which only answer pings. */
     public void openIdle(int count, String path) throws IOException, InterruptedException {
         for (int i = 0; i < count; i++) {
             var _ = open(path, "", (_, _, _, _) -> {});
-            pass(Duration.ZERO);
+            runFor(Duration.ZERO);
         }
     }
 
@@ -102,8 +103,8 @@ public final class WebSocketEventLoop implements AutoCloseable {
         byte[] in = new byte[READ_BYTES];
         try {
             while (selector.isOpen()) {
-                selector.select(key -> ready(key, in));
-                greet();
+                selector.select(key -> onReady(key, in));
+                registerPending();
                 LockSupport.parkNanos(pauseNanos);
             }
         } catch (ClosedSelectorException e) {
@@ -111,7 +112,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
         }
     }
 
-    private void greet() throws IOException {
+    private void registerPending() throws IOException {
         for (PendingRegistration next = pendingRegistrations.poll(); next != null; next = pendingRegistrations.poll()) {
             next.link().register(selector);
             byte[] first = next.first().getBytes(StandardCharsets.UTF_8);
@@ -123,7 +124,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
         }
     }
 
-    private static void ready(SelectionKey key, byte[] in) {
+    private static void onReady(SelectionKey key, byte[] in) {
         BenchWebSocket link = (BenchWebSocket) key.attachment();
         try {
             if (key.isWritable()) {
@@ -144,7 +145,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
     public void close() throws IOException {
         selector.close();
         reader.close();
-        for (BenchWebSocket link : links) {
+        for (BenchWebSocket link : sockets) {
             link.close();
         }
     }

@@ -9,7 +9,7 @@ import java.util.Arrays;
  * incomplete ones are copied, so an idle connection uses no memory. Confined to one thread.
  */
 final class WebSocketFrameDecoder {
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
     private static final int FINAL = 0x80;
     private static final int CONTINUATION = 0x0;
     private static final int TEXT = 0x1;
@@ -30,41 +30,41 @@ final class WebSocketFrameDecoder {
     }
 
     private final Frames frames;
-    private byte[] held = NOTHING;
-    private int heldLength;
-    private byte[] pieces = NOTHING;
-    private int piecesLength;
+    private byte[] partialFrame = EMPTY;
+    private int partialLength;
+    private byte[] fragments = EMPTY;
+    private int fragmentsLength;
 
     WebSocketFrameDecoder(Frames frames) {
         this.frames = frames;
     }
 
     void receive(byte[] bytes, int from, int to) {
-        if (heldLength == 0) {
-            int end = frames(bytes, from, to);
-            hold(bytes, end, to);
+        if (partialLength == 0) {
+            int end = decodeFrames(bytes, from, to);
+            bufferPartial(bytes, end, to);
             return;
         }
-        hold(bytes, from, to);
-        int end = frames(held, 0, heldLength);
-        System.arraycopy(held, end, held, 0, heldLength - end);
-        heldLength -= end;
-        if (heldLength == 0) {
-            held = NOTHING;
+        bufferPartial(bytes, from, to);
+        int end = decodeFrames(partialFrame, 0, partialLength);
+        System.arraycopy(partialFrame, end, partialFrame, 0, partialLength - end);
+        partialLength -= end;
+        if (partialLength == 0) {
+            partialFrame = EMPTY;
         }
     }
 
-    private void hold(byte[] bytes, int from, int to) {
+    private void bufferPartial(byte[] bytes, int from, int to) {
         int length = to - from;
-        if (held.length - heldLength < length) {
-            held = Arrays.copyOf(held, Math.max(heldLength + length, 2 * held.length));
+        if (partialFrame.length - partialLength < length) {
+            partialFrame = Arrays.copyOf(partialFrame, Math.max(partialLength + length, 2 * partialFrame.length));
         }
-        System.arraycopy(bytes, from, held, heldLength, length);
-        heldLength += length;
+        System.arraycopy(bytes, from, partialFrame, partialLength, length);
+        partialLength += length;
     }
 
     /** Processes all complete frames; returns the position of the first incomplete one. */
-    private int frames(byte[] bytes, int from, int to) {
+    private int decodeFrames(byte[] bytes, int from, int to) {
         int at = from;
         while (to - at >= 2) {
             int header = headerBytes(bytes[at + 1]);
@@ -78,7 +78,7 @@ final class WebSocketFrameDecoder {
             if (to - at - header < length) {
                 return at;
             }
-            frame(bytes[at], bytes, at + header, (int) length);
+            handleFrame(bytes[at], bytes, at + header, (int) length);
             at += header + (int) length;
         }
         return at;
@@ -106,9 +106,9 @@ final class WebSocketFrameDecoder {
         return length;
     }
 
-    private void frame(byte first, byte[] bytes, int from, int length) {
+    private void handleFrame(byte first, byte[] bytes, int from, int length) {
         switch (first & 0x7f) {
-            case TEXT, BINARY, CONTINUATION -> piece((first & FINAL) != 0, bytes, from, length);
+            case TEXT, BINARY, CONTINUATION -> handleFragment((first & FINAL) != 0, bytes, from, length);
             case PING -> frames.ping(bytes, from, length);
             case PONG -> {
                 // unsolicited pongs are allowed
@@ -118,28 +118,28 @@ final class WebSocketFrameDecoder {
         }
     }
 
-    private void piece(boolean last, byte[] bytes, int from, int length) {
-        if (last && piecesLength == 0) {
+    private void handleFragment(boolean last, byte[] bytes, int from, int length) {
+        if (last && fragmentsLength == 0) {
             frames.message(bytes, from, length);
             return;
         }
-        if (pieces.length - piecesLength < length) {
-            pieces = Arrays.copyOf(pieces, Math.max(piecesLength + length, 2 * pieces.length));
+        if (fragments.length - fragmentsLength < length) {
+            fragments = Arrays.copyOf(fragments, Math.max(fragmentsLength + length, 2 * fragments.length));
         }
-        System.arraycopy(bytes, from, pieces, piecesLength, length);
-        piecesLength += length;
+        System.arraycopy(bytes, from, fragments, fragmentsLength, length);
+        fragmentsLength += length;
         if (last) {
-            frames.message(pieces, 0, piecesLength);
-            pieces = NOTHING;
-            piecesLength = 0;
+            frames.message(fragments, 0, fragmentsLength);
+            fragments = EMPTY;
+            fragmentsLength = 0;
         }
     }
 
     private static MeasurementException closed(byte[] bytes, int from, int length) {
-        String why = length < 2
+        String reason = length < 2
                 ? "without a code"
                 : ((bytes[from] & 0xff) << 8 | (bytes[from + 1] & 0xff)) + " "
                         + new String(bytes, from + 2, length - 2, StandardCharsets.UTF_8);
-        return new MeasurementException("the server closed a WebSocket: " + why.strip());
+        return new MeasurementException("the server closed a WebSocket: " + reason.strip());
     }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * command. The messages already exist, and each must arrive once. Confined to the measuring thread.
  */
 public final class WebSocketQueueLoad {
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
     /**
      * The parameters of the subscription.
@@ -38,18 +38,18 @@ public final class WebSocketQueueLoad {
         this.session = new Session(plan.queue());
     }
 
-    /** Takes exactly this many messages, which must exist. May be called once. */
-    public OperationCost take(long count, ServerCpuClock cpu) throws IOException, InterruptedException {
+    /** Consumes exactly this many messages, which must exist. May be called once. */
+    public OperationCost consume(long count, ServerCpuClock cpu) throws IOException, InterruptedException {
         try (WebSocketEventLoop loop = new WebSocketEventLoop(plan.port())) {
             CpuStopwatch watch = new CpuStopwatch(cpu);
             var _ = loop.open(plan.path(), subscribe(), session);
             while (acked.getAcquire() < count) {
                 long seen = Math.min(acked.getAcquire(), count - 1);
-                if (!loop.await(() -> acked.getAcquire() > seen, SILENCE_MAX)) {
+                if (!loop.await(() -> acked.getAcquire() > seen, IDLE_TIMEOUT)) {
                     throw new MeasurementException("no more messages arrived after %d of %d".formatted(seen, count));
                 }
             }
-            OperationCost cost = watch.per(count);
+            OperationCost cost = watch.costPerOperation(count);
             if (acked.getAcquire() > count) {
                 throw new MeasurementException("more messages were received than published");
             }
@@ -64,7 +64,7 @@ public final class WebSocketQueueLoad {
             """.formatted(plan.queue(), plan.prefetch(), plan.batch());
     }
 
-    /** Finds the receipts in a frame and sends them back. Confined to the loop's thread. */
+    /** Extracts the receipts from each frame and acknowledges them. Confined to the loop's thread. */
     private final class Session implements BenchWebSocket.Listener {
         private static final byte[] RECEIPT = BenchRespClient.ascii("\"receipt\":\"");
         private static final byte[] MESSAGES = BenchRespClient.ascii("\"messages\":[");
@@ -73,8 +73,8 @@ public final class WebSocketQueueLoad {
         private static final byte[] SUBSCRIBED = BenchRespClient.ascii("\"request_id\":\"subscribe\"");
         private static final byte[] SUCCESS = BenchRespClient.ascii("\"success\":true");
         private static final byte[] ACK_END = BenchRespClient.ascii("]}}");
-        /** The type is within this many bytes, because the members before it are short. */
-        private static final int KIND_WITHIN = 200;
+        /** The length of the frame prefix searched for the {@code messages} field. The fields before it are short. */
+        private static final int TYPE_SCAN_BYTES = 200;
 
         private final byte[] ackBegin;
         private final BitSet ids = new BitSet();
@@ -87,16 +87,16 @@ public final class WebSocketQueueLoad {
         }
 
         @Override
-        public void message(BenchWebSocket link, byte[] bytes, int from, int length) {
+        public void message(BenchWebSocket socket, byte[] bytes, int from, int length) {
             int to = from + length;
-            if (JsonByteScanner.find(MESSAGES, bytes, from, Math.min(to, from + KIND_WITHIN)) >= 0) {
-                messages(link, bytes, from, to);
+            if (JsonByteScanner.find(MESSAGES, bytes, from, Math.min(to, from + TYPE_SCAN_BYTES)) >= 0) {
+                acknowledgeBatch(socket, bytes, from, to);
             } else {
-                answer(bytes, from, to);
+                handleResponse(bytes, from, to);
             }
         }
 
-        private void messages(BenchWebSocket link, byte[] bytes, int from, int to) {
+        private void acknowledgeBatch(BenchWebSocket socket, byte[] bytes, int from, int to) {
             reserve(ackBegin.length + (to - from) + ACK_END.length);
             int length = append(ackBegin, 0, ackBegin.length, 0);
             int begin = length;
@@ -108,11 +108,11 @@ public final class WebSocketQueueLoad {
                 while (bytes[end] != '"') {
                     end++;
                 }
-                requireNew(bytes, at, end);
+                requireFirstDelivery(bytes, at, end);
                 if (length > begin) {
                     ack[length++] = ',';
                 }
-                // Including the quotes.
+                // Copies the receipt with its quotes.
                 length = append(bytes, at - 1, end + 1, length);
                 at = end;
             }
@@ -120,27 +120,27 @@ public final class WebSocketQueueLoad {
                 throw unexpected(bytes, from, to);
             }
             length = append(ACK_END, 0, ACK_END.length, length);
-            link.send(ack, length);
+            socket.send(ack, length);
         }
 
         /** A receipt is {@code <message id>-<delivery number>}; every message must arrive once. */
-        private void requireNew(byte[] bytes, int from, int to) {
-            int id = Math.toIntExact(JsonByteScanner.number(bytes, from, to));
+        private void requireFirstDelivery(byte[] bytes, int from, int to) {
+            int id = Math.toIntExact(JsonByteScanner.parseNumber(bytes, from, to));
             if (ids.get(id) || bytes[to - 2] != '-' || bytes[to - 1] != '1') {
                 throw new MeasurementException(
-                        "a message was received twice: " + JsonByteScanner.shown(bytes, from, to - from));
+                        "a message was received twice: " + JsonByteScanner.excerpt(bytes, from, to - from));
             }
             ids.set(id);
         }
 
-        private void answer(byte[] bytes, int from, int to) {
+        private void handleResponse(byte[] bytes, int from, int to) {
             int refused = JsonByteScanner.findLast(REFUSED, bytes, from, to);
             int done = JsonByteScanner.findLast(DONE, bytes, from, to);
             if (refused >= 0 && done >= 0) {
-                if (JsonByteScanner.number(bytes, refused + REFUSED.length, to) != 0) {
+                if (JsonByteScanner.parseNumber(bytes, refused + REFUSED.length, to) != 0) {
                     throw new MeasurementException("an ack was refused");
                 }
-                acked.setRelease(acked.getPlain() + JsonByteScanner.number(bytes, done + DONE.length, to));
+                acked.setRelease(acked.getPlain() + JsonByteScanner.parseNumber(bytes, done + DONE.length, to));
             } else if (JsonByteScanner.find(SUBSCRIBED, bytes, from, to) < 0
                     || JsonByteScanner.find(SUCCESS, bytes, from, to) < 0) {
                 throw unexpected(bytes, from, to);
@@ -148,7 +148,7 @@ public final class WebSocketQueueLoad {
         }
 
         private MeasurementException unexpected(byte[] bytes, int from, int to) {
-            return new MeasurementException("unexpected answer: " + JsonByteScanner.shown(bytes, from, to - from));
+            return new MeasurementException("unexpected answer: " + JsonByteScanner.excerpt(bytes, from, to - from));
         }
 
         private void reserve(int bytes) {

@@ -9,30 +9,30 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** WebSockets that each send {@code kv.get} in JSON, and the next one when the reply with the value has arrived. Immutable. */
+/** A closed-loop load of JSON {@code kv.get} requests, with one request in flight per WebSocket. Immutable. */
 public record WebSocketRequestLoad(int port, int connections, String key, String value) {
     public OperationCost run(Duration duration, ServerCpuClock cpu) throws IOException, InterruptedException {
         String request = "{\"command\":\"kv.get\",\"request_id\":\"1\",\"payload\":{\"key\":\"" + key + "\"}}";
         byte[] encoded = BenchRespClient.ascii(request);
         byte[] expected = BenchRespClient.ascii(value);
         AtomicLong replies = new AtomicLong();
-        BenchWebSocket.Listener next = (link, bytes, from, length) -> {
+        BenchWebSocket.Listener onReply = (socket, bytes, from, length) -> {
             if (JsonByteScanner.find(expected, bytes, from, from + length) < 0) {
-                throw new MeasurementException("unexpected answer: " + JsonByteScanner.shown(bytes, from, length));
+                throw new MeasurementException("unexpected answer: " + JsonByteScanner.excerpt(bytes, from, length));
             }
             replies.setRelease(replies.getPlain() + 1);
-            link.send(encoded, encoded.length);
+            socket.send(encoded, encoded.length);
         };
         try (WebSocketEventLoop loop = new WebSocketEventLoop(port, Duration.ZERO)) {
             CpuStopwatch watch = new CpuStopwatch(cpu);
             for (int i = 0; i < connections; i++) {
-                var _ = loop.open("/ws", request, next);
+                var _ = loop.open("/ws", request, onReply);
             }
-            loop.pass(duration);
+            loop.runFor(duration);
             if (replies.getAcquire() == 0) {
                 throw new MeasurementException("no request was answered");
             }
-            return watch.per(replies.getAcquire());
+            return watch.costPerOperation(replies.getAcquire());
         }
     }
 }

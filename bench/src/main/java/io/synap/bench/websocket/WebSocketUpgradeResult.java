@@ -23,7 +23,7 @@ record WebSocketUpgradeResult(SocketChannel channel, String rest) {
             Base64.getEncoder().encodeToString("synap bench key!".getBytes(StandardCharsets.US_ASCII));
     private static final String ACCEPT = accept(KEY);
     private static final int TIMEOUT_MILLIS = 30_000;
-    private static final int ANSWER_BYTES_MAX = 1 << 14;
+    private static final int RESPONSE_BYTES_MAX = 1 << 14;
 
     /** Connects from a given address of the loopback network, because one address has only about 28,000 ports. */
     static WebSocketUpgradeResult open(int port, InetAddress from, String path) throws IOException {
@@ -33,7 +33,7 @@ record WebSocketUpgradeResult(SocketChannel channel, String rest) {
             channel.bind(new InetSocketAddress(from, 0));
             channel.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             channel.write(ByteBuffer.wrap(request(port, path)));
-            return answered(channel);
+            return readUpgradeResponse(channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -47,10 +47,10 @@ record WebSocketUpgradeResult(SocketChannel channel, String rest) {
                 .getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static WebSocketUpgradeResult answered(SocketChannel channel) throws IOException {
+    private static WebSocketUpgradeResult readUpgradeResponse(SocketChannel channel) throws IOException {
         channel.socket().setSoTimeout(TIMEOUT_MILLIS);
         InputStream in = channel.socket().getInputStream();
-        byte[] bytes = new byte[ANSWER_BYTES_MAX];
+        byte[] bytes = new byte[RESPONSE_BYTES_MAX];
         int length = 0;
         int end = -1;
         while (end < 0) {

@@ -1,7 +1,7 @@
 /**
- * The load for WebSockets: a minimal implementation of RFC 6455 with many connections on one thread. Reading order:
- * {@code WebSocketEventLoop}, {@code BenchWebSocket}, {@code WebSocketFrameDecoder}; then the benchmarks
- * {@code RoomFanoutLoad}, {@code WebSocketEventLoop}, {@code WebSocketQueueLoad}.
+ * WebSocket load generation: a minimal RFC 6455 client with many connections on one thread. Reading order:
+ * {@code WebSocketEventLoop}, {@code BenchWebSocket}, {@code WebSocketFrameDecoder}; then the loads
+ * {@code RoomFanoutLoad}, {@code WebSocketRequestLoad}, {@code WebSocketQueueLoad}.
  */
 @NullMarked
 package io.synap.bench.websocket;

@@ -68,7 +68,7 @@ class BrokerLoadGeneratorTest {
     }
 
     @Test
-    void allPublishedMessagesAreTakenAndTheirNumberInTransitIsLimited() throws IOException, InterruptedException {
+    void allPublishedMessagesAreConsumedAndBacklogIsBounded() throws IOException, InterruptedException {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, WINDOW);
         BrokerLoadGenerator.Outcome outcome =
@@ -85,7 +85,7 @@ class BrokerLoadGeneratorTest {
     }
 
     @Test
-    void withoutTakersConfirmedMessagesCount() throws IOException, InterruptedException {
+    void publishOnlyRunCountsConfirmedMessages() throws IOException, InterruptedException {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 0, BATCH, 1, Duration.ZERO, WINDOW);
         BrokerLoadGenerator.Outcome outcome =
@@ -97,7 +97,7 @@ class BrokerLoadGeneratorTest {
     }
 
     @Test
-    void aConnectionThatFailsFailsTheRunAndClosesTheOthers() {
+    void connectionFailureFailsTheRunAndClosesAllConnections() {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan =
                 new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, Duration.ofMinutes(5));

@@ -11,19 +11,19 @@ class ConnectionPoolTest {
     private static final int BATCH = 32;
 
     @Test
-    void exactlyTheMessagesAskedForArePublishedAndTaken() throws IOException, InterruptedException {
+    void publishesAndConsumesExactlyTheRequestedMessageCount() throws IOException, InterruptedException {
         AtomicLong held = new AtomicLong();
         try (ConnectionPool connectionPool = ConnectionPool.of(3, 2, BATCH, () -> publisher(held), () -> taker(held))) {
             assertThat(connectionPool.publish(1_000)).isPositive();
             assertThat(held).hasValue(1_000);
 
-            assertThat(connectionPool.take(896)).isPositive();
+            assertThat(connectionPool.consume(896)).isPositive();
             assertThat(held).hasValue(104);
         }
     }
 
     @Test
-    void queuesOfRabbitAreOfTheTypeAskedFor() {
+    void amqpClientDeclaresTheRequestedQueueType() {
         assertThat(new AmqpBenchClient(AmqpBenchClient.Type.QUORUM).arguments())
                 .isEqualTo(Map.of("x-queue-type", "quorum"));
         assertThat(new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC).arguments())

@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The clients against real servers. Those from Maven run nightly, since they download jars. */
+/** Tests the benchmark clients against real servers. Tests that download server jars from Maven run nightly. */
 class PeerClientsTest {
     private static final int KEYS = KvBenchConnection.BATCH_MAX;
 
     @Test
     @Tag("ci")
-    void memcachedReturnsWhatWasSet(@TempDir Path folder) throws Exception {
+    void memcachedClientRoundTripsSetAndGet(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             setAndGet(start(children, "memcached", 1), KvBenchConnection.Protocol.MEMCACHED);
         }
@@ -38,7 +38,7 @@ class PeerClientsTest {
 
     @Test
     @Tag("nightly")
-    void infinispanReturnsWhatWasSet(@TempDir Path folder) throws Exception {
+    void respClientRoundTripsSetAndGetOnInfinispan(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchServer server = start(children, "infinispan", 1);
             setAndGet(server, KvBenchConnection.Protocol.RESP);
@@ -49,14 +49,14 @@ class PeerClientsTest {
 
     @Test
     @Tag("nightly")
-    void threeMembersOfHazelcastReturnWhatWasSet(@TempDir Path folder) throws Exception {
+    void hazelcastClientRoundTripsSetAndGetOnThreeNodes(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             setAndGet(start(children, "hazelcast", 3), KvBenchConnection.Protocol.HAZELCAST);
         }
     }
 
     @Test
-    void keysHaveThePartitionsThatHazelcastGivesThem() {
+    void keyPartitioningMatchesHazelcast() {
         assertThat(LongStream.of(0, 1, 42, 999_999)
                         .mapToObj(key -> HazelcastBenchClient.partition(
                                 BenchRespClient.ascii(LoadRequestEncoder.keyName(key)), 271)))
@@ -65,18 +65,18 @@ class PeerClientsTest {
 
     @Test
     @Tag("nightly")
-    void kafkaReturnsWholeBatchesAndStartsAgain(@TempDir Path folder) throws Exception {
+    void kafkaConsumerFetchesWholeBatchesAndRewindsAtLogEnd(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             int port = start(children, "kafka", 1).port();
             BrokerBenchClient client = new KafkaBenchClient();
             client.create(port, "room");
             try (BenchPublisher publisher = client.publisher(port, "room");
-                    BenchConsumer benchConsumer = client.taker(port, "room", 100)) {
+                    BenchConsumer benchConsumer = client.consumer(port, "room", 100)) {
                 assertThat(benchConsumer.take()).isZero();
                 for (int count : List.of(100, 100, 512, 16, 16)) {
                     publisher.publish(count);
                 }
-                assertThat(client.held(port, "room")).isEqualTo(744);
+                assertThat(client.messageCount(port, "room")).isEqualTo(744);
                 assertThat(List.of(benchConsumer.take(), benchConsumer.take(), benchConsumer.take(), benchConsumer.take(), benchConsumer.take()))
                         .containsExactly(100, 100, 512, 32, 100);
             }
@@ -85,11 +85,11 @@ class PeerClientsTest {
     }
 
     @Test
-    void aFolderWithoutTheJarsIsRefused(@TempDir Path folder) throws Exception {
+    void hazelcastDirectoryWithoutServerJarIsRejected(@TempDir Path folder) throws Exception {
         Files.createFile(folder.resolve("hazelcast-sql-5.7.0.jar"));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchServerProvider serverProvider = CompetitorSelection.parse(List.of("hazelcast=" + folder))
-                    .source("hazelcast", children, 1)
+                    .provider("hazelcast", children, 1)
                     .orElseThrow();
             assertThatThrownBy(serverProvider::version).hasMessageEndingWith("has no hazelcast-VERSION.jar");
 
@@ -114,7 +114,7 @@ class PeerClientsTest {
     private static BenchServer start(ChildProcessRegistry children, String name, int members)
             throws IOException, InterruptedException {
         Optional<BenchServerProvider> source =
-                CompetitorSelection.parse(List.of("auto")).source(name, children, members);
+                CompetitorSelection.parse(List.of("auto")).provider(name, children, members);
         assumeTrue(source.isPresent(), name + " is not installed");
         BenchServer server = source.orElseThrow()
                 .launch(ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, children.temporaryFolder(name)));

@@ -14,7 +14,7 @@ class RespClientsTest {
     private static final String PAYLOAD = new String(BenchmarkPayload.copy(), StandardCharsets.US_ASCII);
 
     @Test
-    void synapPublishesABatchAsOneCommandAndOneMessageAsAnother() throws IOException, InterruptedException {
+    void synapPublisherUsesQmpublishForBatchesAndQpublishForSingleMessages() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(
                         words -> words.getFirst().equals("QPUBLISH") ? bulk("7") : "*2\r\n" + bulk("7") + bulk("8"));
                 BenchPublisher publisher = new SynapQueueBenchClient().publisher(server.port(), "jobs")) {
@@ -33,7 +33,7 @@ class RespClientsTest {
                         new ScriptedServer(words -> words.getFirst().equals("QRECEIVE")
                                 ? "*2\r\n" + message("7-1", 1) + message("8-1", 1)
                                 : "*2\r\n:1\r\n:1\r\n");
-                BenchConsumer benchConsumer = new SynapQueueBenchClient().taker(server.port(), "jobs", 32)) {
+                BenchConsumer benchConsumer = new SynapQueueBenchClient().consumer(server.port(), "jobs", 32)) {
             assertThat(benchConsumer.take()).isEqualTo(2);
 
             assertThat(server.commands())
@@ -44,13 +44,13 @@ class RespClientsTest {
     }
 
     @Test
-    void anEmptyQueueGivesNothingAndARedeliveryFails() throws IOException, InterruptedException {
+    void consumerReturnsZeroOnEmptyQueueAndFailsOnRedelivery() throws IOException, InterruptedException {
         try (ScriptedServer empty = new ScriptedServer(_ -> "*-1\r\n");
-                BenchConsumer benchConsumer = new SynapQueueBenchClient().taker(empty.port(), "jobs", 32)) {
+                BenchConsumer benchConsumer = new SynapQueueBenchClient().consumer(empty.port(), "jobs", 32)) {
             assertThat(benchConsumer.take()).isZero();
         }
         try (ScriptedServer again = new ScriptedServer(_ -> "*1\r\n" + message("7-2", 2));
-                BenchConsumer benchConsumer = new SynapQueueBenchClient().taker(again.port(), "jobs", 32)) {
+                BenchConsumer benchConsumer = new SynapQueueBenchClient().consumer(again.port(), "jobs", 32)) {
             assertThatThrownBy(() -> benchConsumer.take())
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageContaining("delivered 2 times");
@@ -68,13 +68,13 @@ class RespClientsTest {
     }
 
     @Test
-    void redisMovesMessagesToAListOfItsOwnAndTrimsThemAwayAsTheAck() throws IOException, InterruptedException {
+    void redisConsumerReceivesWithLmoveAndAcksWithLtrim() throws IOException, InterruptedException {
         List<String> left = new ArrayList<>(List.of(bulk(PAYLOAD), bulk(PAYLOAD)));
         try (ScriptedServer server = new ScriptedServer(words -> switch (words.getFirst()) {
                     case "LMOVE" -> left.isEmpty() ? "$-1\r\n" : left.removeFirst();
                     default -> "+OK\r\n";
                 });
-                BenchConsumer benchConsumer = new RedisListBenchClient().taker(server.port(), "jobs", 3)) {
+                BenchConsumer benchConsumer = new RedisListBenchClient().consumer(server.port(), "jobs", 3)) {
             assertThat(benchConsumer.take()).isEqualTo(2);
 
             List<String> move = List.of("LMOVE", "jobs", "jobs:taken:1", "LEFT", "RIGHT");
@@ -84,7 +84,7 @@ class RespClientsTest {
     }
 
     @Test
-    void eventsAreAppendedInAPipelineWithAReplyEach() throws IOException, InterruptedException {
+    void streamPublisherPipelinesOneXaddPerEvent() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(_ -> bulk("1-1"));
                 BenchPublisher publisher = new RespStreamBenchClient().publisher(server.port(), "room")) {
             publisher.publish(2);
@@ -98,7 +98,7 @@ class RespClientsTest {
     void aReaderContinuesAfterTheLastEventAndRestartsAtTheEnd() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(words ->
                         words.get(2).equals("-") ? "*2\r\n" + event("1-1") + event("1-2") : "*1\r\n" + event("2-1"));
-                BenchConsumer reader = new RespStreamBenchClient().taker(server.port(), "room", 2)) {
+                BenchConsumer reader = new RespStreamBenchClient().consumer(server.port(), "room", 2)) {
             assertThat(reader.take()).isEqualTo(2);
             assertThat(reader.take()).isEqualTo(1);
             assertThat(reader.take()).isEqualTo(2);
@@ -108,9 +108,9 @@ class RespClientsTest {
     }
 
     @Test
-    void aMessageThatWasNeverSentFails() throws IOException {
+    void consumerFailsOnUnexpectedPayload() throws IOException {
         try (ScriptedServer server = new ScriptedServer(_ -> bulk("x".repeat(100)));
-                BenchConsumer benchConsumer = new RedisListBenchClient().taker(server.port(), "jobs", 1)) {
+                BenchConsumer benchConsumer = new RedisListBenchClient().consumer(server.port(), "jobs", 1)) {
             assertThatThrownBy(() -> benchConsumer.take()).isInstanceOf(MeasurementException.class);
         }
     }

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 
 class HedgedRequestsTest {
     @Test
-    void neitherAnUnansweredNorARefusedRequestHoldsUpTheNext() throws IOException, InterruptedException {
+    void hangingOrFailedAttemptDoesNotBlockTheNextAttempt() throws IOException, InterruptedException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket unanswered = new Socket(silent.getInetAddress(), silent.getLocalPort())) {
-            String result = HedgedRequests.first(FailoverClient.TIMEOUT, attempt -> switch (attempt) {
+            String result = HedgedRequests.firstSuccess(FailoverClient.TIMEOUT, attempt -> switch (attempt) {
                 case 0 -> "read " + unanswered.getInputStream().read();
                 case 1 -> throw new IOException("no leader");
                 default -> "committed";

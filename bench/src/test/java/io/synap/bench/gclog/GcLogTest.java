@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class GcLogTest {
     @Test
-    void g1() {
+    void parsesG1PausesSafepointsAndHeapSizes() {
         GcLog log = parse("""
             [0.005s][info][gc,init] Heap Min Capacity: 8M
             [0.005s][info][gc,init] Heap Max Capacity: 64M
@@ -33,7 +33,7 @@ class GcLogTest {
     }
 
     @Test
-    void withoutACollectionTheHeapAtTheEndCounts() {
+    void logWithoutCollectionsUsesHeapSizeAtExit() {
         GcLog log =
                 parse("[1.176s][info][gc,exit     ]  garbage-first heap   total reserved 65536K, committed 48128K, used"
                         + " 18089K [0x0)");
@@ -44,7 +44,7 @@ class GcLogTest {
     }
 
     @Test
-    void serial() {
+    void parsesSerialGcPauseAndCommittedHeap() {
         GcLog log = parse("[0.649s][info][gc          ] GC(0) Pause Young (Allocation Failure) 18M->4M(61M) 24.790ms");
 
         assertThat(log.pauses()).containsExactly(24.79);
@@ -52,7 +52,7 @@ class GcLogTest {
     }
 
     @Test
-    void serialWithoutACollectionIsTheSumOfItsGenerations() {
+    void serialGcLogWithoutCollectionsSumsGenerationSizes() {
         GcLog log = parse("""
             [0.981s][info][gc,exit        ]  DefNew     total 19648K, used 5288K [0x00000000fc000000, 0x0)
             [0.981s][info][gc,exit        ]   eden space 17472K,  17% used [0x00000000fc000000, 0x0)
@@ -64,7 +64,7 @@ class GcLogTest {
     }
 
     @Test
-    void zHasManyShortPauses() {
+    void parsesZgcPhasePausesAndHeapSizes() {
         GcLog log = parse("""
             [0.508s][info][gc          ] GC(0) Major Collection (Warmup)
             [0.509s][info][gc,phases   ] GC(0) Y: Pause Mark Start (Major) 0.019ms

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real repository, whose launcher builds by copying its one source. */
+/** Uses a real Git repository whose launcher script simulates a build by copying the only source file. */
 @Tag("ci")
 class BaselineBuildProviderTest {
     private static final String SOURCE = "server/src/main/source";
@@ -32,7 +32,7 @@ class BaselineBuildProviderTest {
 
     @BeforeEach
     void createRepository() throws Exception {
-        assumeTrue(ExecutableFinder.installed("git"), "git is not installed");
+        assumeTrue(ExecutableFinder.isInstalled("git"), "git is not installed");
         children = new ChildProcessRegistry(home);
         builds = new BaselineBuildProvider(home, children, new PrintWriter(new StringWriter()));
         Files.createDirectories(home.resolve("server/src/main"));
@@ -58,7 +58,7 @@ class BaselineBuildProviderTest {
     }
 
     @Test
-    void changesAreComparedWithHead() throws Exception {
+    void dirtyWorkTreeUsesHeadAsBaseline() throws Exception {
         Files.writeString(home.resolve("server/src/main/untracked"), "");
 
         assertThat(builds.of(Optional.empty()).name()).startsWith("HEAD (");
@@ -72,7 +72,7 @@ class BaselineBuildProviderTest {
     }
 
     @Test
-    void aWarningOfGitIsNoChange() throws Exception {
+    void gitLineEndingWarningDoesNotCountAsSourceChange() throws Exception {
         commit(SOURCE, "two\n");
         git("config", "core.autocrlf", "true");
         Files.setLastModifiedTime(home.resolve(SOURCE), FileTime.fromMillis(0));
@@ -92,7 +92,7 @@ class BaselineBuildProviderTest {
     }
 
     @Test
-    void missingHistoryIsExplained(@TempDir Path other) throws Exception {
+    void missingRepositoryShallowCloneAndUnknownCommitHaveDistinctErrors(@TempDir Path other) throws Exception {
         commit(SOURCE, "two");
         BaselineBuildProvider elsewhere =
                 new BaselineBuildProvider(other, children, new PrintWriter(new StringWriter()));

@@ -23,7 +23,7 @@ class BenchBaselineComparerTest {
     private static final MachineInfo MACHINE = new MachineInfo("CPU", 2, "Linux", "25", "Redis", "ext4", "2026-01-02");
 
     @Test
-    void severityFollowsTheTimeForAnOperation() {
+    void severityGrowsWithTimePerOperation() {
         assertThat(throughput(100, 84)).isEqualTo(RegressionSeverity.FINE);
         assertThat(throughput(100, 83)).isEqualTo(RegressionSeverity.WARNING);
         assertThat(throughput(100, 80)).isEqualTo(RegressionSeverity.FAILURE);
@@ -32,7 +32,7 @@ class BenchBaselineComparerTest {
     }
 
     @Test
-    void whereLessIsBetterMoreIsWorse() {
+    void increaseOfLowerIsBetterMetricIsARegression() {
         BenchSuiteResults before = results(figure("x", MetricDirection.LOWER, 1.0, BenchSamples.NONE));
 
         assertThat(BenchBaselineComparer.compare(
@@ -54,7 +54,7 @@ class BenchBaselineComparerTest {
     }
 
     @Test
-    void failedRowsAndMissingFiguresAreReported() {
+    void failedScenariosAndMissingMetricsAreReported() {
         BenchSuiteResults before = results(figure("x", MetricDirection.HIGHER, 200, BenchSamples.NONE));
         BenchSuiteResults now =
                 new BenchSuiteResults(MACHINE, "", List.of(new BenchScenarioResult.Failed("row", "no")));
@@ -65,7 +65,7 @@ class BenchBaselineComparerTest {
     }
 
     @Test
-    void commandAnswersWithTheExitCode(@TempDir Path folder) throws IOException {
+    void compareCommandExitCodeReflectsSeverity(@TempDir Path folder) throws IOException {
         Path base = folder.resolve("base.json");
         Path worse = folder.resolve("worse.json");
         BenchmarkResultsFile.write(results(figure("x", MetricDirection.HIGHER, 100, BenchSamples.NONE)), base);

@@ -23,13 +23,13 @@ class RegressionVerdictTest {
             new RegressionTrialResult.Failed(true, "error reply: <b>`@all`</b>\nmore");
 
     @Test
-    void aFamilyThatIsFineRunsOnce() {
-        assertThat(verdict(RegressionSeverity.CRITICAL).isOpen()).isTrue();
-        assertThat(afterCpu(1.05).isOpen()).isFalse();
+    void workloadWithoutRegressionNeedsOnlyOneRun() {
+        assertThat(verdict(RegressionSeverity.CRITICAL).isUndecided()).isTrue();
+        assertThat(afterCpu(1.05).isUndecided()).isFalse();
     }
 
     @Test
-    void driftFromAnotherLoadOfRedisOnlyWarnsInTheFullSuite() {
+    void driftAgainstDissimilarRedisWorkloadOnlyWarnsInFullSuite() {
         RegressionVerdict.Rules brief =
                 new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.WARNING);
         RegressionVerdict.Rules full =
@@ -48,44 +48,44 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void twoOfThreeRunsDecide() {
-        assertThat(afterCpu(1.9).isOpen()).isTrue();
-        assertThat(afterCpu(1.9, 1.0).isOpen()).isTrue();
+    void severityIsDecidedByTwoOfThreeRuns() {
+        assertThat(afterCpu(1.9).isUndecided()).isTrue();
+        assertThat(afterCpu(1.9, 1.0).isUndecided()).isTrue();
         assertThat(afterCpu(1.9, 1.0, 1.0).severity()).isEqualTo(RegressionSeverity.FINE);
-        assertThat(afterCpu(1.3, 1.3).isOpen()).isFalse();
+        assertThat(afterCpu(1.3, 1.3).isUndecided()).isFalse();
         assertThat(afterCpu(1.3, 1.3).severity()).isEqualTo(RegressionSeverity.FAILURE);
-        assertThat(afterCpu(1.15).isOpen()).isTrue();
+        assertThat(afterCpu(1.15).isUndecided()).isTrue();
         assertThat(afterCpu(1.15, 1.3, 1.6).severity()).isEqualTo(RegressionSeverity.FAILURE);
         assertThat(afterCpu(1.22, 1.3, 1.1).severity()).isEqualTo(RegressionSeverity.WARNING);
         assertThat(afterCpu(1.5, 1.6).severity()).isEqualTo(RegressionSeverity.CRITICAL);
     }
 
     @Test
-    void runsMustAgreeOnTheSameMeasure() {
+    void slowdownsInDifferentMetricsDoNotConfirmARegression() {
         assertThat(verdict(RegressionSeverity.FINE, run(1.4, 1, 1), run(1, 1.4, 1), run(1, 1, 1))
                         .severity())
                 .isEqualTo(RegressionSeverity.FINE);
     }
 
     @Test
-    void anUncertainSlowdownDoesNotCount() {
+    void slowdownWithWideConfidenceIntervalIsNotARegression() {
         assertThat(new CostRatioEstimate(1.4, 1.05, 1.9, 20).severity()).isEqualTo(RegressionSeverity.FINE);
     }
 
     @Test
-    void driftWarnsOrFailsOrIsOnlyShown() {
+    void baselineDriftSeverityIsCappedByTheConfiguredMaximum() {
         RegressionTrialResult drifted = run(1, 1, 1.3);
 
-        assertThat(verdict(RegressionSeverity.WARNING, drifted).isOpen()).isFalse();
+        assertThat(verdict(RegressionSeverity.WARNING, drifted).isUndecided()).isFalse();
         assertThat(verdict(RegressionSeverity.WARNING, drifted).severity()).isEqualTo(RegressionSeverity.WARNING);
-        assertThat(verdict(RegressionSeverity.CRITICAL, drifted).isOpen()).isTrue();
+        assertThat(verdict(RegressionSeverity.CRITICAL, drifted).isUndecided()).isTrue();
         assertThat(verdict(RegressionSeverity.CRITICAL, drifted, drifted).severity())
                 .isEqualTo(RegressionSeverity.FAILURE);
         assertThat(verdict(RegressionSeverity.FINE, drifted).severity()).isEqualTo(RegressionSeverity.FINE);
     }
 
     @Test
-    void onlyThisBuildFailsByBreakingTwice() {
+    void twoCandidateErrorsFailButBaselineErrorsExitAsNotCompared() {
         RegressionTrialResult other = new RegressionTrialResult.Failed(false, "unknown command");
         RegressionTrialResult fine = run(1, 1, 1);
 
@@ -98,7 +98,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void allFormsShowTheResult() throws IOException {
+    void tableMarkdownAndJsonReportsShowTheVerdict() throws IOException {
         RegressionReport report = report(afterCpu(1.3).with(BROKEN).with(run(1.3, 1, 1)));
 
         assertThat(report.table()).contains("1.30 (1.25-1.35), 1.30 (1.25-1.35)", "short suite: FAILURE");
@@ -117,7 +117,7 @@ class RegressionVerdictTest {
         CpuRatioBaseline.read(file, "full").update(List.of(afterCpu(1)), MACHINE, VERSIONS);
 
         CpuRatioBaseline stored = CpuRatioBaseline.read(file, "short");
-        assertThat(stored.machine()).contains(CpuRatioBaseline.kind(MACHINE));
+        assertThat(stored.machine()).contains(CpuRatioBaseline.machineType(MACHINE));
         assertThat(stored.ratios("kv", VERSIONS)).isEqualTo(Map.of("redis", 0.5));
         assertThat(stored.ratios("kv", Map.of("redis", "Redis 8"))).isEmpty();
 

@@ -17,24 +17,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BenchmarkEnvironmentTest {
     @Test
-    void everySecondRoundIsReversed(@TempDir Path folder) {
+    void serverOrderIsReversedEverySecondRound(@TempDir Path folder) {
         BenchWorkloadSettings settings = new BenchWorkloadSettings(2, true, 0, 0, Duration.ZERO, Duration.ZERO, 0);
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchmarkEnvironment benchmarkEnvironment = new BenchmarkEnvironment(
                     children, new RedisLauncher(children), List.of(), settings, new PrintWriter(new StringWriter()));
             List<String> turns = new ArrayList<>();
             for (int round = 0; round < 2; round++) {
-                benchmarkEnvironment.turns(round, List.of("a", "b", "c"), name -> name)
-                        .forEach(_ -> turns.add(benchmarkEnvironment.turn().orElseThrow()));
+                benchmarkEnvironment.inRoundOrder(round, List.of("a", "b", "c"), name -> name)
+                        .forEach(_ -> turns.add(benchmarkEnvironment.activeServer().orElseThrow()));
             }
 
             assertThat(turns).containsExactly("a", "b", "c", "c", "b", "a");
-            assertThat(benchmarkEnvironment.turn()).isEmpty();
+            assertThat(benchmarkEnvironment.activeServer()).isEmpty();
         }
     }
 
     @Test
-    void valkeyHasTheTargetsOfRedisUnderItsOwnIds() {
+    void valkeyMetricsHaveOwnIdsAndShareRedisTargets() {
         BenchSampleCollector samples =
                 new BenchSampleCollector("p64.set.p64.cpu", "", "", BenchSampleCollector.Comparison.REDIS);
         for (String server : List.of("synap", "redis", "valkey", "other")) {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkSnapshotTriggerTest {
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void detectsSnapshotsRightAfterTheStartAndAfterEachOther(@TempDir Path folder) throws Exception {
-        assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
+    void detectsBackToBackSnapshotsRightAfterStartup(@TempDir Path folder) throws Exception {
+        assumeTrue(ExecutableFinder.isInstalled(RedisLauncher.PROGRAM));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder);
                 BenchServer server =
                         new RedisLauncher(children).launch(ServerLaunchOptions.of(BenchPersistenceMode.NONE, folder))) {

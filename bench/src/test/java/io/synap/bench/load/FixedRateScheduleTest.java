@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class FixedRateScheduleTest {
     @Test
-    void requestsAreDueAtTheirMomentsHoweverLateTheCallerIs() {
+    void requestDueTimesDoNotShiftWhenCallerIsLate() {
         FixedRateSchedule schedule = new FixedRateSchedule(1_000, 3);
         assertThat(issueAllDue(schedule, 1_000)).isEqualTo(1);
         assertThat(issueAllDue(schedule, 333_334_000)).isEqualTo(0);
@@ -16,7 +16,7 @@ class FixedRateScheduleTest {
     }
 
     @Test
-    void roundingDoesNotAddUp() {
+    void roundingErrorsDoNotAccumulate() {
         FixedRateSchedule schedule = new FixedRateSchedule(0, 3);
         for (int i = 0; i < 3_000_000; i++) {
             schedule.issue();
@@ -26,7 +26,7 @@ class FixedRateScheduleTest {
 
     private static int issueAllDue(FixedRateSchedule schedule, long now) {
         int issued = 0;
-        while (schedule.due(now)) {
+        while (schedule.isDue(now)) {
             schedule.issue();
             issued++;
         }

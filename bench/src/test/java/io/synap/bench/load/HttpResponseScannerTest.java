@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class HttpResponseScannerTest {
-    /** The number of responses in a text that arrives in pieces of this size. */
+    /** Scans the text in chunks of the given size and returns the number of complete responses. */
     private static int responses(String text, int pieceBytes) {
         AtomicInteger answered = new AtomicInteger();
         HttpResponseScanner scanner = new HttpResponseScanner(answered::incrementAndGet);
@@ -21,7 +21,7 @@ class HttpResponseScannerTest {
     }
 
     @Test
-    void responsesCountWhenTheyAreWholeHoweverTheyAreDivided() {
+    void countsOnlyCompleteResponsesForAnyChunkSize() {
         String three = "HTTP/1.1 200 OK\r\nX-Long: " + "x".repeat(200) + "\r\nContent-Length: 12\r\n\r\nHTTP/1.1 5\r\n"
                 + "HTTP/1.1 201 Created\r\ncontent-length:0\r\n\r\n"
                 + "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
@@ -32,7 +32,7 @@ class HttpResponseScannerTest {
     }
 
     @Test
-    void aRefusalIsNoAnswer() {
+    void errorStatusOrMissingContentLengthThrows() {
         assertThatThrownBy(() -> responses("HTTP/1.1 429 Too Many Requests\r\n", 7))
                 .hasMessageContaining("429 Too Many Requests");
         assertThatThrownBy(() -> responses("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n", 7))

@@ -15,7 +15,7 @@ class OpenLoopGeneratorTest {
     private static final double RATE = 2_000;
     private static final Duration STALL = Duration.ofMillis(300);
 
-    /** Knows how long it really was open: on a busy machine a window closes late. */
+    /** A measurement window that records its actual duration, because windows close late on a busy machine. */
     private static final class TimedWindow implements MeasurementWindow {
         private final MeasurementWindow window = MeasurementWindow.of(Duration.ofMillis(500));
         private long beginNanos;
@@ -28,9 +28,9 @@ class OpenLoopGeneratorTest {
         }
 
         @Override
-        public boolean open(long nowNanos) {
+        public boolean isOpen(long nowNanos) {
             endNanos = nowNanos;
-            return window.open(nowNanos);
+            return window.isOpen(nowNanos);
         }
 
         long scheduled() {
@@ -41,7 +41,7 @@ class OpenLoopGeneratorTest {
     private final TimedWindow window = new TimedWindow();
 
     @Test
-    void aStallCountsForEveryRequestItDelayed() throws IOException {
+    void serverStallAddsLatencyToEveryDelayedRequest() throws IOException {
         // The stall starts at request 200 of 1,000.
         try (FakeRespServer server = new FakeRespServer("+OK\r\n", 200, STALL)) {
             OpenLoopGenerator.Outcome outcome = run(server, Duration.ZERO);

@@ -19,7 +19,7 @@ class RedisBenchmarkRunnerTest {
     }
 
     @Test
-    void olderVersionsPrintNoHeader() {
+    void parsesRateFromOutputWithoutHeader() {
         assertThat(RedisBenchmarkRunner.parseRate(List.of("\"SET\",\"1234.50\""), "SET"))
                 .isEqualTo(1234.5);
     }

@@ -14,7 +14,7 @@ class RespReplyScannerTest {
                     .getBytes(StandardCharsets.US_ASCII);
 
     @Test
-    void repliesAreTheSameInWhateverPiecesTheyArrive() {
+    void parsesTheSameRepliesForAnyChunkSize() {
         for (int piece = 1; piece <= REPLIES.length; piece++) {
             List<BenchRespReply.Kind> kinds = new ArrayList<>();
             RespReplyScanner scanner = new RespReplyScanner(kinds::add);

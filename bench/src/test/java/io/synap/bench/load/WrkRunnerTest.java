@@ -24,7 +24,7 @@ class WrkRunnerTest {
     }
 
     @Test
-    void anAnswerThatIsNotGoodFailsTheRun() {
+    void httpErrorResponseFailsTheRun() {
         String output = OUTPUT.replace("Requests/sec", "  Non-2xx or 3xx responses: 2471\nRequests/sec");
 
         assertThatThrownBy(() -> WrkRunner.parse(output.lines().toList()))

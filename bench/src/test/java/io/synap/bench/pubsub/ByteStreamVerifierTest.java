@@ -15,7 +15,7 @@ class ByteStreamVerifierTest {
     private static final byte[] PING = ascii("PING\n");
 
     @Test
-    void wholeItemsAreCountedHoweverTheyArrive() {
+    void countsCompleteMessagesForAnyChunkSize() {
         SplittableRandom pieces = new SplittableRandom(5);
         ByteStreamVerifier expected = new ByteStreamVerifier(CYCLE, ITEM_BYTES, new byte[0]);
         ByteBuffer stream = ByteBuffer.allocate(10_000 * CYCLE.length);
@@ -43,7 +43,7 @@ class ByteStreamVerifierTest {
     }
 
     @Test
-    void aMissingMessageIsNoticedByTheNextOne() {
+    void skippedMessageFailsVerification() {
         ByteStreamVerifier expected = new ByteStreamVerifier(CYCLE, ITEM_BYTES, PING);
 
         assertThatThrownBy(() -> expected.receive(bytes("MSG 1 one\nMSG 3 six\n")))
@@ -52,7 +52,7 @@ class ByteStreamVerifierTest {
     }
 
     @Test
-    void theServerMayInterjectBetweenTwoItemsOnly() {
+    void serverPingIsAcceptedOnlyBetweenMessages() {
         ByteStreamVerifier expected = new ByteStreamVerifier(CYCLE, ITEM_BYTES, PING);
         expected.receive(bytes("PING\nMSG 1 one\nPI"));
         expected.receive(bytes("NG\nPING\nMSG 2 "));
@@ -63,7 +63,7 @@ class ByteStreamVerifierTest {
     }
 
     @Test
-    void anInterjectionMayBeginLikeAnItem() {
+    void pingSharingAPrefixWithAMessageIsRecognized() {
         ByteStreamVerifier expected = new ByteStreamVerifier(ascii("PONG\n"), 5, PING);
         expected.receive(bytes("PONG\nPI"));
         expected.receive(bytes("NG\nP"));

@@ -48,7 +48,7 @@ class FanoutLoadGeneratorTest {
     }
 
     @Test
-    void aServerThatEndsFailsTheRun() throws IOException {
+    void serverDisconnectFailsTheRun() throws IOException {
         FakePubSubServer server = new FakePubSubServer(-100);
         assertThatThrownBy(() -> runUntilFailure(PubSubBenchTopology.oneChannel(), 2, server))
                 .isInstanceOf(IOException.class);
@@ -57,8 +57,8 @@ class FanoutLoadGeneratorTest {
 
     @Test
     @Tag("ci")
-    void redisDeliversAsExpected() throws IOException, InterruptedException {
-        assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
+    void fanOutRunSucceedsOnRedisForEveryTopology() throws IOException, InterruptedException {
+        assumeTrue(ExecutableFinder.isInstalled(RedisLauncher.PROGRAM));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             everySubject(new RedisLauncher(children), new RespPubSubProtocol());
         }
@@ -66,8 +66,8 @@ class FanoutLoadGeneratorTest {
 
     @Test
     @Tag("ci")
-    void natsDeliversAsExpected() throws IOException, InterruptedException {
-        assumeTrue(ExecutableFinder.installed(NatsLauncher.PROGRAM));
+    void fanOutRunSucceedsOnNatsForEveryTopology() throws IOException, InterruptedException {
+        assumeTrue(ExecutableFinder.isInstalled(NatsLauncher.PROGRAM));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             everySubject(new NatsLauncher(children, Path.of(NatsLauncher.PROGRAM)), new NatsPubSubProtocol());
         }

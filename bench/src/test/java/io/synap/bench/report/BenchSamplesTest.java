@@ -22,7 +22,7 @@ class BenchSamplesTest {
     }
 
     @Test
-    void ratioIsOfMediansAndJudgedByDirection() {
+    void ratioOfMediansIsComparedWithTargetByMetricDirection() {
         BenchmarkMetric fast = ExampleResults.figure(
                 "a.throughput",
                 MetricDirection.HIGHER,

@@ -38,7 +38,7 @@ class BenchmarkReportTest {
     Path folder;
 
     @Test
-    void oneFileKeepsSeveralSuitesWithCurvesAndFootprints() throws IOException {
+    void jsonFileRoundTripsSeveralSuitesWithChartsAndFootprints() throws IOException {
         Path file = folder.resolve("all.json");
         BenchmarkReport report = report(BenchmarkSuite.KV, results(LATENCY));
         report.add(BenchmarkSuite.QUEUE, ExampleResults.amongSeveral());
@@ -53,7 +53,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void anOlderFileBelongsToTheSuiteOfItsCommand() throws IOException {
+    void suiteOfLegacyResultsFileIsInferredFromItsCommandLine() throws IOException {
         Path file = Files.writeString(folder.resolve("old.json"), """
             {"format": 1, "command": "./synap bench queue --rows kv",
              "machine": {"processor": "p", "cores": 2, "kernel": "k", "jdk": "j", "peers": "r", "filesystem": "f", "date": "d"},
@@ -78,7 +78,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void aRowThatIsMeasuredAgainReplacesItsFailures() throws IOException {
+    void rerunScenarioReplacesItsFailedAndSkippedResults() throws IOException {
         BenchScenarioResult other = new BenchScenarioResult.Skipped("http", "no wrk");
         BenchSuiteResults first = results(
                 new BenchScenarioResult.Skipped("latency", "x"),
@@ -92,7 +92,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void aRowKeepsItsOwnDateWhenAnotherIsMeasuredAgain() throws IOException {
+    void scenarioKeepsItsDateWhenAnotherScenarioIsRerun() throws IOException {
         MachineInfo later = new MachineInfo("Some CPU", 2, "", "", "", "", "2026-03-04");
         BenchSuiteResults again = new BenchSuiteResults(
                 later, "again", List.of(new BenchScenarioResult.Measured("restart", List.of(), List.of())));
@@ -118,17 +118,17 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void figuresAreRoundedToTheirSpread() {
-        assertThat(NumberFormatter.show(BenchSamples.of(150_000, 171_435, 198_000)))
+    void resultsAreRoundedAccordingToSampleSpread() {
+        assertThat(NumberFormatter.format(BenchSamples.of(150_000, 171_435, 198_000)))
                 .isEqualTo("170,000");
-        assertThat(NumberFormatter.show(BenchSamples.of(170_000, 171_435, 172_000)))
+        assertThat(NumberFormatter.format(BenchSamples.of(170_000, 171_435, 172_000)))
                 .isEqualTo("171,000");
-        assertThat(NumberFormatter.show(BenchSamples.of(0.9, 0.998, 1.1))).isEqualTo("1.0");
-        assertThat(NumberFormatter.show(BenchSamples.of(580_113))).isEqualTo("580,113");
+        assertThat(NumberFormatter.format(BenchSamples.of(0.9, 0.998, 1.1))).isEqualTo("1.0");
+        assertThat(NumberFormatter.format(BenchSamples.of(580_113))).isEqualTo("580,113");
     }
 
     @Test
-    void textFromServersStaysText() throws IOException {
+    void serverTextIsEscapedInHtmlMarkdownAndSvg() throws IOException {
         BenchmarkReport report =
                 report(BenchmarkSuite.KV, results(LATENCY, new BenchScenarioResult.Failed("p1", "<script>\n# [a](b)")));
         report.writeManual(folder);
@@ -149,7 +149,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void aCurveSpansItsAxesAndOmitsPointsThatHaveNoPlace() {
+    void lineChartSpansItsAxesAndOmitsUnplottablePoints() {
         assertThat(SvgLineChart.render(CURVE))
                 .contains("points='72.0,308.0 572.0,48.0 '", "points=''", ">60 k<", ">0.1<")
                 .doesNotContain("NaN");
@@ -158,7 +158,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void marksAreRoundAndEncloseTheValues() {
+    void axisTicksAreRoundNumbersThatEncloseTheValues() {
         assertThat(ChartAxisScale.of(DoubleStream.of(25, 400).summaryStatistics(), true)
                         .marks())
                 .containsExactly(20.0, 50.0, 100.0, 200.0, 500.0);

@@ -30,7 +30,7 @@ class ReportFormatsTest {
     }
 
     @Test
-    void severalPeersAreNamedInTheLines() {
+    void resultLinesNameTheCompetitorWhenThereAreSeveral() {
         assertThat(TextResultsWriter.render(ExampleResults.amongSeveral())).isEqualTo("""
               metric                                    unit     Synap     peer  ratio  target
             everysec
@@ -46,12 +46,12 @@ class ReportFormatsTest {
     }
 
     @Test
-    void chartIsAsKept() throws IOException {
+    void barChartMatchesGoldenFile() throws IOException {
         assertThat(SvgBarChart.render(ExampleResults.results())).isEqualTo(golden("chart.svg"));
     }
 
     @Test
-    void documentHasTablesNotesAndTheMethod() {
+    void markdownContainsTablesNotesAndMethodSection() {
         String document = MarkdownResultsWriter.render(BenchmarkSuite.KV, ExampleResults.results(), "benchmarks.svg");
 
         assertThat(document)
@@ -75,7 +75,7 @@ class ReportFormatsTest {
     }
 
     @Test
-    void jsonGivesBackTheSameResults(@TempDir Path folder) throws IOException {
+    void resultsRoundTripThroughJson(@TempDir Path folder) throws IOException {
         Path file = folder.resolve("results.json");
         BenchmarkResultsFile.write(ExampleResults.results(), file);
 

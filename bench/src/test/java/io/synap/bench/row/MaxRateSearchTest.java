@@ -10,10 +10,13 @@ import org.junit.jupiter.api.Test;
 class MaxRateSearchTest {
     private static final double PLENTY = Double.MAX_VALUE;
 
-    /** Climbs with a server and a generator that fall behind above these rates. Each step has one long pause. */
+    /**
+     * Runs the search with a simulated server and load generator that saturate at the given rates. Each step has one
+     * long pause.
+     */
     private static MaxRateSearch climb(double serverRate, double generatorRate) {
         MaxRateSearch rateSearch = new MaxRateSearch(10_000);
-        while (!rateSearch.ended()) {
+        while (!rateSearch.isDone()) {
             long late = rateSearch.rate() > generatorRate ? 40 : 0;
             long waiting = rateSearch.rate() > serverRate ? 50 : 1;
             rateSearch.record(new OpenLoopGenerator.Outcome(nanos(late + waiting), nanos(late), 1, rateSearch.rate()));
@@ -29,7 +32,7 @@ class MaxRateSearchTest {
     }
 
     @Test
-    void theRateOfTheServerIsFoundWithinNinePercent() {
+    void findsMaxServerRateWithinNinePercent() {
         for (double rate : new double[] {10_000, 79_000, 81_000, 700_000}) {
             MaxRateSearch rateSearch = climb(rate, PLENTY);
             assertThat(rateSearch.sustained()).isBetween(rate / 1.091, rate);
@@ -38,7 +41,7 @@ class MaxRateSearchTest {
     }
 
     @Test
-    void aLateGeneratorIsNotBlamedOnTheServer() {
+    void distinguishesGeneratorBottleneckFromServerBottleneck() {
         assertThat(climb(150_000, 100_000).limit()).isEqualTo(MaxRateSearch.Limit.GENERATOR);
         assertThat(climb(100_000, 150_000).limit()).isEqualTo(MaxRateSearch.Limit.SERVER);
     }

@@ -11,19 +11,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CompetitorSelectionTest {
     @Test
-    void anyProgramCanBeAPeerBesideThoseOfTheCatalogue(@TempDir Path folder) {
+    void customExecutableCanBeAddedToBuiltInCompetitors(@TempDir Path folder) {
         CompetitorSelection competitorSelection = CompetitorSelection.parse(List.of("keydb=/bin/sh", "auto"));
 
-        assertThat(competitorSelection.resp()).startsWith("valkey", "redis").endsWith("keydb");
+        assertThat(competitorSelection.respPeerNames()).startsWith("valkey", "redis").endsWith("keydb");
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            assertThat(competitorSelection.source("keydb", children, 1).map(BenchServerProvider::name))
+            assertThat(competitorSelection.provider("keydb", children, 1).map(BenchServerProvider::name))
                     .hasValue("keydb");
-            assertThat(competitorSelection.without("keydb").source("keydb", children, 1)).isEmpty();
+            assertThat(competitorSelection.without("keydb").provider("keydb", children, 1)).isEmpty();
         }
     }
 
     @Test
-    void wrongChoicesAreRefused() {
+    void invalidCompetitorNamesPathsAndCombinationsAreRejected() {
         assertThatThrownBy(() -> CompetitorSelection.parse(List.of("reddis")))
                 .hasMessageContaining("unknown peer reddis; the peers are [valkey,");
         assertThatThrownBy(() -> CompetitorSelection.parse(List.of("valkey=/no/such")))

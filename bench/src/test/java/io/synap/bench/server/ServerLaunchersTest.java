@@ -24,7 +24,7 @@ class ServerLaunchersTest {
     private Path folder;
 
     @Test
-    void oursIsStartedThroughTheLauncherWithTheRowsSettings() {
+    void synapCommandUsesLauncherScriptAndScenarioSettings() {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             SynapLauncher synapLauncher = new SynapLauncher(children, Path.of("/opt/synap"), List.of("memory.max=2g"));
 
@@ -59,8 +59,8 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void theLauncherIsLookedForInAllFoldersAbove() {
-        assertThat(SynapHome.above(Path.of("/opt/synap/bench/target/synap-bench.jar")))
+    void launcherIsSearchedInAllParentDirectories() {
+        assertThat(SynapHome.ancestors(Path.of("/opt/synap/bench/target/synap-bench.jar")))
                 .containsExactly(
                         Path.of("/opt/synap/bench/target"),
                         Path.of("/opt/synap/bench"),
@@ -70,7 +70,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void redisNeverSavesByItself() {
+    void redisCommandDisablesAutomaticSnapshots() {
         assertThat(RedisLauncher.command(
                         Path.of("redis-server"),
                         ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, Path.of("/data")),
@@ -79,7 +79,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void rabbitSharesNothingWithAnotherNodeOfTheMachine() {
+    void rabbitMqNodeUsesItsOwnPortsAndFiles() {
         RabbitMqLauncher.Ports ports = new RabbitMqLauncher.Ports(7001, 7002, 7003);
 
         assertThat(RabbitMqLauncher.configuration(ports, List.of(ports)))
@@ -98,7 +98,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void natsKeepsItsStreamsInTheRowsFolder() {
+    void natsEnablesJetStreamInDataDirectoryOnlyWithPersistence() {
         assertThat(NatsLauncher.command(
                         Path.of("nats-server"),
                         ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, Path.of("/data")),
@@ -120,7 +120,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void versionsAreCutOut() {
+    void parsesRedisNatsAndRabbitMqVersions() {
         assertThat(RedisLauncher.parseVersion(
                         "Redis", List.of("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0")))
                 .isEqualTo("Redis 7.0.15");
@@ -132,11 +132,11 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void aServerIsReadyOnceItGreets() throws IOException, InterruptedException {
+    void readinessHandshakeRequiresTheExpectedReplyPrefix() throws IOException, InterruptedException {
         try (FakeRespServer greeter = FakeRespServer.answering("INFO {}\r\n")) {
-            assertThat(new ReadinessHandshake("*1\r\n$4\r\nPING\r\n", "INFO ").heard(greeter.port()))
+            assertThat(new ReadinessHandshake("*1\r\n$4\r\nPING\r\n", "INFO ").succeeds(greeter.port()))
                     .isTrue();
-            assertThat(new ReadinessHandshake("*1\r\n$4\r\nPING\r\n", "\u0001").heard(greeter.port()))
+            assertThat(new ReadinessHandshake("*1\r\n$4\r\nPING\r\n", "\u0001").succeeds(greeter.port()))
                     .isFalse();
         }
     }
@@ -156,7 +156,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void aLoadingServerIsAskedAgainUntilItsAnswerIsGood() throws IOException {
+    void startupProbeRetriesWhileServerRepliesLoading() throws IOException {
         try (FakeRespServer loading = FakeRespServer.answering("-LOADING dataset\r\n");
                 BenchServer server = BenchServer.attached("synap", loading.port(), 0, OptionalLong.of(1))) {
 

@@ -19,7 +19,7 @@ class AckedWriteVerifierTest {
             new AckedWriteVerifier("keys", 7, AckedWriteVerifier.LossExemption.NONE, findings);
 
     @Test
-    void ringFindsWritesThatTheStoreHasForgotten() throws Exception {
+    void readBackDetectsLostAcknowledgedWrites() throws Exception {
         Set<String> store = new HashSet<>();
         WriteReadBackLoad ring =
                 new WriteReadBackLoad(writeVerifier, 5, (_, value) -> store.remove(value), (number, value) -> {
@@ -39,14 +39,14 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void onlyAReportedGapIsExcused() throws Exception {
+    void missingWritesAreToleratedOnlyInsideAReportedGap() throws Exception {
         for (int i = 0; i < 6; i++) {
             writeVerifier.write((_, _) -> {});
         }
-        writeVerifier.found(1);
-        writeVerifier.reportedMissing(1, 4);
-        writeVerifier.found(4);
-        writeVerifier.found(5);
+        writeVerifier.markVerified(1);
+        writeVerifier.excuseGap(1, 4);
+        writeVerifier.markVerified(4);
+        writeVerifier.markVerified(5);
         writeVerifier.end();
 
         assertThat(findings.faults()).containsExactly("keys: write 0 was acknowledged and is lost");
@@ -54,7 +54,7 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void writeWithoutAnswerMayBeMissing() {
+    void unacknowledgedWriteMayBeMissing() {
         assertThatIOException()
                 .isThrownBy(() -> writeVerifier.write((_, _) -> {
                     throw new IOException("connection lost");
@@ -65,11 +65,11 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void messageMayArriveBeforeItsAnswerAndAgain() throws Exception {
-        writeVerifier.write((_, value) -> writeVerifier.received(value));
-        writeVerifier.received(writeVerifier.value(0));
+    void deliveryBeforePublishAckAndRedeliveryAreAccepted() throws Exception {
+        writeVerifier.write((_, value) -> writeVerifier.onDelivery(value));
+        writeVerifier.onDelivery(writeVerifier.value(0));
         writeVerifier.write((_, _) -> {});
-        writeVerifier.write((_, value) -> writeVerifier.received(value));
+        writeVerifier.write((_, value) -> writeVerifier.onDelivery(value));
         writeVerifier.end();
 
         assertThat(findings.count(Kind.VERIFIED)).isEqualTo(2);
@@ -77,20 +77,20 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void messageIsNotGivenUpBeforeTheConsumerHasPassedIt() throws Exception {
+    void messageIsNotDeclaredLostUntilALaterMessageArrives() throws Exception {
         for (int i = 0; i < 3; i++) {
             writeVerifier.write((_, _) -> {});
         }
-        writeVerifier.missingBefore(System.nanoTime(), 2);
-        assertThat(writeVerifier.open()).containsExactly(0L, 1L, 2L);
+        writeVerifier.markMissingBefore(System.nanoTime(), 2);
+        assertThat(writeVerifier.unverified()).containsExactly(0L, 1L, 2L);
 
-        writeVerifier.found(2);
-        writeVerifier.missingBefore(System.nanoTime(), 2);
-        assertThat(writeVerifier.open()).containsExactly(1L);
+        writeVerifier.markVerified(2);
+        writeVerifier.markMissingBefore(System.nanoTime(), 2);
+        assertThat(writeVerifier.unverified()).containsExactly(1L);
     }
 
     @Test
-    void consumerThatIsBehindIsAnErrorAndNoLoss() throws Exception {
+    void laggingConsumerIsReportedAsErrorNotAsDataLoss() throws Exception {
         writeVerifier.write((_, _) -> {});
         writeVerifier.end();
 
@@ -100,36 +100,36 @@ class AckedWriteVerifierTest {
 
     @Test
     void changedValueIsAnError() {
-        writeVerifier.received(writeVerifier.value(0) + "x");
+        writeVerifier.onDelivery(writeVerifier.value(0) + "x");
 
         assertThat(findings.count(Kind.ERROR)).isEqualTo(1);
     }
 
     @Test
-    void killExcusesOnlyItsOwnTime() {
+    void killExemptsOnlyOperationsInsideItsOutageWindow() {
         SoakOutageWindows outages = new SoakOutageWindows();
         outages.begin(100 * SECOND);
-        assertThat(outages.disturbed(500 * SECOND, 501 * SECOND)).isTrue();
+        assertThat(outages.overlapsOutage(500 * SECOND, 501 * SECOND)).isTrue();
         outages.end(105 * SECOND);
 
-        assertThat(outages.recoveryLeft(106 * SECOND)).isEqualTo(7 * SECOND);
-        assertThat(outages.disturbed(98 * SECOND, 99 * SECOND)).isFalse();
-        assertThat(outages.disturbed(99 * SECOND, 101 * SECOND)).isTrue();
-        assertThat(outages.disturbed(120 * SECOND, 121 * SECOND)).isFalse();
-        assertThat(outages.unsynced(99 * SECOND, 99 * SECOND + 1)).isTrue();
-        assertThat(outages.unsynced(97 * SECOND, 98 * SECOND)).isFalse();
-        assertThat(outages.unsynced(103 * SECOND, 106 * SECOND)).isFalse();
+        assertThat(outages.remainingRecoveryNanos(106 * SECOND)).isEqualTo(7 * SECOND);
+        assertThat(outages.overlapsOutage(98 * SECOND, 99 * SECOND)).isFalse();
+        assertThat(outages.overlapsOutage(99 * SECOND, 101 * SECOND)).isTrue();
+        assertThat(outages.overlapsOutage(120 * SECOND, 121 * SECOND)).isFalse();
+        assertThat(outages.mayBeUnsynced(99 * SECOND, 99 * SECOND + 1)).isTrue();
+        assertThat(outages.mayBeUnsynced(97 * SECOND, 98 * SECOND)).isFalse();
+        assertThat(outages.mayBeUnsynced(103 * SECOND, 106 * SECOND)).isFalse();
     }
 
     @Test
-    void killsAreInTheLastQuarterUnlessTheyHaveAnInterval() {
-        assertThat(plan(Optional.empty()).kills())
+    void killsAreScheduledInLastQuarterOfRunUnlessIntervalIsSet() {
+        assertThat(plan(Optional.empty()).killTimes())
                 .extracting(Duration::toSeconds)
                 .containsExactly(450L, 487L, 525L, 562L);
-        assertThat(plan(Optional.of(Duration.ofMinutes(3))).kills())
+        assertThat(plan(Optional.of(Duration.ofMinutes(3))).killTimes())
                 .extracting(Duration::toMinutes)
                 .containsExactly(3L, 6L, 9L);
-        assertThat(plan(Optional.of(Duration.ZERO)).kills()).isEmpty();
+        assertThat(plan(Optional.of(Duration.ZERO)).killTimes()).isEmpty();
     }
 
     private static SoakPlan plan(Optional<Duration> killEvery) {

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The verdict on an hour on three members, with a kill every three minutes. */
+/** Tests the verdict for a one-hour soak run on three nodes with a kill every three minutes. */
 class BusyMachineSoakTest {
     @Test
     void eachGaugeThatGrowsIsAFaultExceptLatencyOnABusyMachine() {
@@ -55,17 +55,17 @@ class BusyMachineSoakTest {
     }
 
     @Test
-    void firstLeaderLeadsForHalfOfTheRun() {
+    void leaderIsKilledOnlyInSecondHalfOfRun() {
         SoakPlan plan = hour(true).plan();
 
-        assertThat(IntStream.range(0, plan.kills().size())
+        assertThat(IntStream.range(0, plan.killTimes().size())
                         .filter(plan::killsLeader)
-                        .mapToObj(index -> plan.kills().get(index).toMinutes()))
+                        .mapToObj(index -> plan.killTimes().get(index).toMinutes()))
                 .containsExactly(30L, 36L, 42L, 48L, 54L);
     }
 
     @Test
-    void filesAreCountedByKind(@TempDir Path folder) throws IOException {
+    void dataDirectoryUsageIsReportedPerFileType(@TempDir Path folder) throws IOException {
         for (String name : List.of(
                 "log-1.segment", "log-2.segment", "snapshot-1.snapshot", "history/a", "consensus/g/log_1", "LOCK")) {
             Files.createDirectories(folder.resolve(name).getParent());

@@ -27,7 +27,7 @@ class GaugeDriftTest {
     }
 
     @Test
-    void oneFileForEachSampleIsALeak() {
+    void fileCountGrowingWithEverySampleIsALeak() {
         assertThat(grows(LeakGauge.FILES, i -> 80 + i)).isTrue();
     }
 
@@ -42,13 +42,13 @@ class GaugeDriftTest {
     }
 
     @Test
-    void noiseAboveTheAllowanceIsNoLeak() {
+    void trendHiddenByLargeOscillationIsNotALeak() {
         assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 9 * Math.sin(2.0 * i)))
                 .isFalse();
     }
 
     @Test
-    void singleStepIsNoLeak() {
+    void singleJumpInResidentMemoryIsNotALeak() {
         for (int at = 0; at < SAMPLES; at++) {
             int step = at;
             assertThat(grows(LeakGauge.RESIDENT, i -> i < step ? 300 : 400))
@@ -63,17 +63,17 @@ class GaugeDriftTest {
     }
 
     @Test
-    void logOfAMemberMayFillItsCache() {
+    void heapGrowthFromRaftLogCacheIsToleratedOnlyInACluster() {
         List<Double> filling =
                 IntStream.range(0, SAMPLES).mapToObj(i -> 30 + 0.5 * i).toList();
         GaugeDrift drift = GaugeDrift.of(LeakGauge.HEAP, filling).orElseThrow();
 
-        assertThat(drift.grows(true)).isFalse();
-        assertThat(drift.grows(false)).isTrue();
+        assertThat(drift.indicatesLeak(true)).isFalse();
+        assertThat(drift.indicatesLeak(false)).isTrue();
     }
 
     @Test
-    void fewSamplesAreNotJudged() {
+    void tooFewSamplesYieldNoDriftEstimate() {
         assertThat(GaugeDrift.of(LeakGauge.HEAP, List.of(10.0, 20.0, 30.0))).isEmpty();
     }
 
@@ -100,6 +100,6 @@ class GaugeDriftTest {
     private static boolean grows(LeakGauge gauge, IntToDoubleFunction sample) {
         List<Double> samples =
                 IntStream.range(0, SAMPLES).mapToDouble(sample).boxed().toList();
-        return GaugeDrift.of(gauge, samples).orElseThrow().grows(false);
+        return GaugeDrift.of(gauge, samples).orElseThrow().indicatesLeak(false);
     }
 }

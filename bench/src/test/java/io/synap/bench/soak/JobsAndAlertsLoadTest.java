@@ -21,13 +21,13 @@ class JobsAndAlertsLoadTest {
     private int bursts;
 
     @Test
-    void tickMayBeDeliveredAgainButNotPublishedTwiceOrLeftOut() {
+    void scheduleTickMayBeRedeliveredButNotDuplicatedOrSkipped() {
         ScheduleTickVerifier ticks = new ScheduleTickVerifier(now, () -> now, findings);
         ticks.received("tick@1970-01-01T00:01:00Z", 1);
         ticks.received("tick@1970-01-01T00:01:00Z", 1);
         ticks.received("tick@1970-01-01T00:01:02Z", 2);
         ticks.received("tick@1970-01-01T00:01:02Z", 3);
-        now = now.plus(DeliveryCheckedLoad.PATIENCE).plusSeconds(3);
+        now = now.plus(DeliveryCheckedLoad.DELIVERY_TIMEOUT).plusSeconds(3);
         ticks.step();
 
         assertThat(findings.faults())
@@ -39,7 +39,7 @@ class JobsAndAlertsLoadTest {
 
     @ParameterizedTest
     @CsvSource({"39, 1, 0", "40, 0, 0", "80, 0, 0", "81, 0, 1"})
-    void minuteCountsAcknowledgedRequestsAndPerhapsUnansweredOnes(long counted, long lost, long errors)
+    void perMinuteCountMustIncludeAckedAndMayIncludeUnackedRequests(long counted, long lost, long errors)
             throws Exception {
         ApiMonitoringLoad monitoringLoad = new ApiMonitoringLoad(_ -> answer(), (_, _) -> counted, () -> now, findings);
         monitoringLoad.step();
@@ -55,16 +55,16 @@ class JobsAndAlertsLoadTest {
     }
 
     @Test
-    void burstIsRepeatedUntilItIsAcknowledgedAndNoneIsPlantedAtTheEnd() throws Exception {
+    void errorBurstIsRetriedUntilAckedAndNotInjectedNearEndOfRun() throws Exception {
         IncidentInjectionLoad incidents = incidents(Duration.ofMinutes(5));
         incidents.step();
         failures.add(new IOException("no answer"));
-        assertThatIOException().isThrownBy(() -> stepAfter(incidents, IncidentInjectionLoad.FIRST));
+        assertThatIOException().isThrownBy(() -> stepAfter(incidents, IncidentInjectionLoad.FIRST_INCIDENT_DELAY));
         incidents.step();
         incidents.step();
-        incidents.notified(true);
-        incidents.notified(false);
-        stepAfter(incidents, IncidentInjectionLoad.EVERY);
+        incidents.onNotification(true);
+        incidents.onNotification(false);
+        stepAfter(incidents, IncidentInjectionLoad.INCIDENT_INTERVAL);
         incidents.finish();
 
         assertThat(bursts).isEqualTo(2);
@@ -73,13 +73,13 @@ class JobsAndAlertsLoadTest {
     }
 
     @Test
-    void alertOutsideAnIncidentOrTwiceInOneIsAFault() throws Exception {
+    void alertWithoutIncidentOrDuplicateAlertIsAFault() throws Exception {
         IncidentInjectionLoad incidents = incidents(Duration.ofHours(1));
-        incidents.notified(true);
-        incidents.notified(false);
-        stepAfter(incidents, IncidentInjectionLoad.FIRST);
-        incidents.notified(true);
-        incidents.notified(true);
+        incidents.onNotification(true);
+        incidents.onNotification(false);
+        stepAfter(incidents, IncidentInjectionLoad.FIRST_INCIDENT_DELAY);
+        incidents.onNotification(true);
+        incidents.onNotification(true);
 
         assertThat(findings.faults())
                 .containsExactly(
@@ -91,9 +91,9 @@ class JobsAndAlertsLoadTest {
     @Test
     void alertThatDoesNotFireOrDoesNotEndIsAFault() throws Exception {
         IncidentInjectionLoad incidents = incidents(Duration.ofHours(1));
-        stepAfter(incidents, IncidentInjectionLoad.FIRST);
+        stepAfter(incidents, IncidentInjectionLoad.FIRST_INCIDENT_DELAY);
         stepAfter(incidents, Duration.ofMinutes(4));
-        incidents.notified(true);
+        incidents.onNotification(true);
         stepAfter(incidents, Duration.ofMinutes(4));
 
         assertThat(findings.faults())

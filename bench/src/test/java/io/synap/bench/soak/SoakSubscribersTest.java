@@ -28,7 +28,7 @@ class SoakSubscribersTest {
         for (int i = 0; i < 3; i++) {
             fanOut.write((number, value) -> {
                 sent.add(number);
-                (number == 1 ? all.subList(0, 2) : all).forEach(each -> each.received(value));
+                (number == 1 ? all.subList(0, 2) : all).forEach(each -> each.onDelivery(value));
             });
         }
         all.forEach(AckedWriteVerifier::end);
@@ -41,19 +41,19 @@ class SoakSubscribersTest {
     @Test
     void eventThatAReplayOmitsIsLost() {
         List.of(5L, 6L, 7L).forEach(verifier::expect);
-        check.event(5, verifier.value(5));
-        check.event(7, verifier.value(7));
-        verifier.open().forEach(verifier::missing);
+        check.checkEvent(5, verifier.value(5));
+        check.checkEvent(7, verifier.value(7));
+        verifier.unverified().forEach(verifier::markMissing);
 
         assertThat(run.findings().faults()).containsExactly("n0: write 6 was acknowledged and is lost");
     }
 
     @Test
     void eventThatIsDeliveredOrStoredTwiceIsAFault() {
-        check.event(0, verifier.value(0));
-        check.event(0, verifier.value(0));
-        check.event(1, verifier.value(0));
-        check.event(9, verifier.value(2));
+        check.checkEvent(0, verifier.value(0));
+        check.checkEvent(0, verifier.value(0));
+        check.checkEvent(1, verifier.value(0));
+        check.checkEvent(9, verifier.value(2));
 
         assertThat(run.findings().faults())
                 .containsExactly(
@@ -70,13 +70,13 @@ class SoakSubscribersTest {
     }
 
     @Test
-    void electionExcusesOnlyMessagesOfChannelsOfItsTime() {
-        run.outages().election(100 * SECOND, 102 * SECOND);
+    void leaderElectionExemptsOnlyPubSubMessagesSentAroundIt() {
+        run.outages().recordElection(100 * SECOND, 102 * SECOND);
 
-        assertThat(run.outages().unheard(99 * SECOND, 99 * SECOND)).isTrue();
-        assertThat(run.outages().unheard(80 * SECOND, 81 * SECOND)).isFalse();
-        assertThat(run.outages().unheard(120 * SECOND, 121 * SECOND)).isFalse();
-        assertThat(run.outages().disturbed(101 * SECOND, 101 * SECOND)).isFalse();
+        assertThat(run.outages().mayBeUndelivered(99 * SECOND, 99 * SECOND)).isTrue();
+        assertThat(run.outages().mayBeUndelivered(80 * SECOND, 81 * SECOND)).isFalse();
+        assertThat(run.outages().mayBeUndelivered(120 * SECOND, 121 * SECOND)).isFalse();
+        assertThat(run.outages().overlapsOutage(101 * SECOND, 101 * SECOND)).isFalse();
     }
 
     private AckedWriteVerifier subscriber(String name) {

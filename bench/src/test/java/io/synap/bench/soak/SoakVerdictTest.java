@@ -18,7 +18,7 @@ class SoakVerdictTest {
             plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 
     @Test
-    void aFamilyThatIsFarBehindIsAFaultAlthoughItsLatencyDoesNotGrow() {
+    void workloadFarBehindScheduleIsAFaultEvenWithoutLatencyGrowth() {
         samples(GaugeDrift.SAMPLES_MIN);
         steps("keys", 98, 20, false);
         steps("keys", 2, 1_100, false);
@@ -39,7 +39,7 @@ class SoakVerdictTest {
     }
 
     @Test
-    void aRunWithFewSamplesIsNotJudged() {
+    void lateStepsAreIgnoredWhenRunHasTooFewSamples() {
         samples(GaugeDrift.SAMPLES_MIN - 1);
         steps("keys", 100, 1_900, false);
 
@@ -47,7 +47,7 @@ class SoakVerdictTest {
     }
 
     @Test
-    void skippedStepsCountWithTheirDelay() {
+    void skippedStepsAreRecordedInTheLatencyHistogram() {
         samples(1);
         CountDownLatch end = new CountDownLatch(1);
         Duration stall = Duration.ofMillis(2_200);
@@ -63,7 +63,7 @@ class SoakVerdictTest {
         new FixedRateLoadRunner("keys", 100, true, stallsOnce).run(run, end);
 
         assertThat(run.findings().count(Kind.SKIPPED)).isPositive();
-        long recorded = requireNonNull(run.latencies().byFamily().get("keys")).getTotalCount();
+        long recorded = requireNonNull(run.latencies().byWorkload().get("keys")).getTotalCount();
         assertThat(recorded).isEqualTo(2 + run.findings().count(Kind.SKIPPED));
     }
 

@@ -12,24 +12,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BenchSuiteRegistryTest {
     private static final List<BenchSuiteRegistry.Entry> KV =
-            List.of(BenchSuiteRegistry.named("kv").orElseThrow());
+            List.of(BenchSuiteRegistry.findByName("kv").orElseThrow());
 
     @TempDir
     Path folder;
 
     @Test
-    void aRowIsMeasuredOnceAlthoughTwoSuitesOfferIt() {
+    void scenarioInTwoSuitesIsSelectedOnce() {
         assertThat(chosen(BenchSuiteRegistry.ALL, false, "snapshot")).containsExactly("size.snapshot");
     }
 
     @Test
-    void aRowOnRequestIsMeasuredWithItsPrefixOrWithoutItsUsualSuite() {
+    void optionalScenarioIsSelectedByPrefixOrWhenItsDefaultSuiteIsExcluded() {
         assertThat(chosen(BenchSuiteRegistry.ALL, false, "kv.snapshot")).containsExactly("kv.snapshot");
         assertThat(chosen(KV, false, "snapshot")).containsExactly("kv.snapshot");
     }
 
     @Test
-    void onlyTheSubcommandMeasuresTheRowsOfOtherSuites() {
+    void onlyKvSubcommandIncludesScenariosOfOtherSuites() {
         assertThat(chosen(KV, true)).contains("kv.p16", "kv.restart", "kv.snapshot", "kv.http");
         assertThat(chosen(KV, false)).contains("kv.p16").doesNotContain("kv.restart", "kv.snapshot", "kv.http");
     }
@@ -38,7 +38,7 @@ class BenchSuiteRegistryTest {
         List<String> names = new ArrayList<>();
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             SuitePlan.Ours ours = _ -> new SynapLauncher(children, folder, List.of());
-            BenchSuiteRegistry.choose(suites, List.of(asked), everything, children, ours)
+            BenchSuiteRegistry.selectRows(suites, List.of(asked), everything, children, ours)
                     .forEach((suite, rows) -> rows.forEach(each -> names.add(suite.name() + "." + each)));
         }
         return names;

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchSuiteRunnerTest {
     /** Redis stands in for Synap, which this module cannot start. */
     @Test
-    void aPeerThatFailsDoesNotCostTheOtherFigures(@TempDir Path folder) throws InterruptedException {
-        assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
+    void failingCompetitorDoesNotDiscardResultsOfOtherServers(@TempDir Path folder) throws InterruptedException {
+        assumeTrue(ExecutableFinder.isInstalled(RedisLauncher.PROGRAM));
         CompetitorSelection competitorSelection = CompetitorSelection.parse(List.of(
                 "broken=/bin/false",
                 "valkey=" + ExecutableFinder.find(RedisLauncher.PROGRAM).orElseThrow()));
@@ -32,7 +32,7 @@ class BenchSuiteRunnerTest {
             BenchRunSettings runSettings = new BenchRunSettings(1, true, 1_000L, 1, 1_000, 1);
             BenchSuiteRunner runner = new BenchSuiteRunner(
                     children, _ -> new RedisLauncher(children), runSettings, new PrintWriter(new StringWriter()));
-            rows = runner.run(BenchSuiteRegistry.named("kv").orElseThrow(), List.of("restart"), competitorSelection)
+            rows = runner.run(BenchSuiteRegistry.findByName("kv").orElseThrow(), List.of("restart"), competitorSelection)
                     .rows();
         }
 

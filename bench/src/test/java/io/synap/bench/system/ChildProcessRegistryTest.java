@@ -19,7 +19,7 @@ class ChildProcessRegistryTest {
     private Path folder;
 
     @Test
-    void aFailureStopsTheServerAndWhatItsLauncherStarted() throws IOException, InterruptedException {
+    void closeStopsTheProcessTreeAndDeletesTemporaryDirectories() throws IOException, InterruptedException {
         List<ProcessHandle> family;
         ChildProcess server;
         Path data;
@@ -50,7 +50,7 @@ class ChildProcessRegistryTest {
     }
 
     @Test
-    void aProcessThatIgnoresTheSignalIsKilled() throws IOException, InterruptedException {
+    void processThatIgnoresSigtermIsKilled() throws IOException, InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             ChildProcess server = shell(children, "trap '' TERM; echo ready; while :; do sleep 600; done");
             server.awaitReadyLine(TIMEOUT);
@@ -61,7 +61,7 @@ class ChildProcessRegistryTest {
     }
 
     @Test
-    void aToolsFailureIsAnException() throws IOException, InterruptedException {
+    void nonZeroExitCodeThrowsWithProcessOutput() throws IOException, InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             assertThat(shell(children, "echo one; echo two").awaitSuccess("tool", TIMEOUT))
                     .containsExactly("one", "two");
@@ -72,7 +72,7 @@ class ChildProcessRegistryTest {
     }
 
     @Test
-    void nothingStartsOnceItIsClosed() {
+    void closedRegistryRefusesToStartProcesses() {
         ChildProcessRegistry children = new ChildProcessRegistry(folder);
         children.close();
 

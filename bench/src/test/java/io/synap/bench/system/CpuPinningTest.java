@@ -23,7 +23,7 @@ class CpuPinningTest {
     }
 
     @Test
-    void theThreadsOfACoreStayTogether() {
+    void hyperthreadSiblingsAreAssignedToTheSameCpuSet() {
         List<List<Integer>> cores = List.of(List.of(0, 4), List.of(1, 5), List.of(2, 6), List.of(3, 7));
 
         assertThat(CpuPinning.split(cores, null))
@@ -33,8 +33,8 @@ class CpuPinningTest {
 
     @Test
     @Tag("ci")
-    void aServerRunsOnItsCpus(@TempDir Path folder) throws IOException, InterruptedException {
-        assumeTrue(ExecutableFinder.installed("taskset"));
+    void childProcessIsPinnedToTheServerCpus(@TempDir Path folder) throws IOException, InterruptedException {
+        assumeTrue(ExecutableFinder.isInstalled("taskset"));
         int cpu = CpuPinning.parse(ProcFsReader.allowedCpus()).getLast();
         try (ChildProcessRegistry children =
                 new ChildProcessRegistry(folder, new CpuPinning(List.of(cpu), List.of()))) {

@@ -20,7 +20,7 @@ class ProcFsReaderTest {
     }
 
     @Test
-    void theSoftLimitOfOpenFilesCounts() throws IOException {
+    void openFileLimitIsTheSoftLimit() throws IOException {
         List<String> limits = List.of(
                 "Limit                     Soft Limit           Hard Limit           Units     ",
                 "Max processes             95889                95889                processes ",
@@ -30,7 +30,7 @@ class ProcFsReaderTest {
     }
 
     @Test
-    void thisProcessUsesBoth() throws IOException {
+    void currentProcessHasPositiveCpuTimeAndResidentMemory() throws IOException {
         long pid = ProcessHandle.current().pid();
         assertThat(ProcFsReader.cpuMicros(pid)).isPositive();
         assertThat(ProcFsReader.residentKib(pid)).isPositive();

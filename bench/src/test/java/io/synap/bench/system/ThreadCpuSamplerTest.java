@@ -14,7 +14,7 @@ class ThreadCpuSamplerTest {
     private Path process;
 
     @Test
-    void compilersAreCountedApartAndEndedThreadsStay() throws IOException {
+    void jitCpuTimeIsSeparateAndTimeOfExitedThreadsIsRetained() throws IOException {
         ThreadCpuSampler cpu = new ThreadCpuSampler(List.of(process));
         thread(1, "loop-0", 100);
         thread(2, "C2 CompilerThre", 5_000);
@@ -27,7 +27,7 @@ class ThreadCpuSamplerTest {
     }
 
     @Test
-    void theCompilersOfThisProgramAreFound() throws IOException {
+    void findsJitCompilerThreadsOfTheCurrentJvm() throws IOException {
         ThreadCpuSampler.Reading reading = new ThreadCpuSampler(List.of(Path.of("/proc/self"))).read();
 
         assertThat(reading.work()).isPositive();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class CheckedSubscriberTest {
     @Test
-    void eachKindOfFaultIsCountedOnItsOwn() {
+    void lostDuplicateAndReorderedEventsAreCountedSeparately() {
         assertThat(check(received(0, 1, 2))).isEqualTo(new CheckedSubscriber.Totals(3, 0, 0, 0, 0));
         assertThat(check(received(0, 1))).isEqualTo(new CheckedSubscriber.Totals(2, 0, 1, 0, 0));
         assertThat(check(received(0, 1, 1, 2))).isEqualTo(new CheckedSubscriber.Totals(3, 0, 0, 1, 0));
@@ -25,7 +25,7 @@ class CheckedSubscriberTest {
     @Test
     void aDisconnectStillCountsAfterTheSubscriptionIsResumed() {
         CheckedSubscriber subscriber = received(0, 1, 2);
-        subscriber.failed(new MeasurementException("closed"));
+        subscriber.onFailure(new MeasurementException("closed"));
 
         assertThat(subscriber.resume()).isEqualTo("cursor=7-12");
         assertThat(check(subscriber).disconnected()).isOne();

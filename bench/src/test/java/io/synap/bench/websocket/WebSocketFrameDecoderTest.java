@@ -12,26 +12,26 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class WebSocketFrameDecoderTest {
-    private final List<String> told = new ArrayList<>();
+    private final List<String> decoded = new ArrayList<>();
     private final WebSocketFrameDecoder frameDecoder = new WebSocketFrameDecoder(new WebSocketFrameDecoder.Frames() {
         @Override
         public void message(byte[] bytes, int from, int length) {
-            told.add(new String(bytes, from, length, StandardCharsets.US_ASCII));
+            decoded.add(new String(bytes, from, length, StandardCharsets.US_ASCII));
         }
 
         @Override
         public void ping(byte[] bytes, int from, int length) {
-            told.add("ping " + new String(bytes, from, length, StandardCharsets.US_ASCII));
+            decoded.add("ping " + new String(bytes, from, length, StandardCharsets.US_ASCII));
         }
     });
 
     @Test
-    void acceptsTheKeyOfTheStandardsExample() {
+    void acceptKeyMatchesRfc6455Example() {
         assertThat(WebSocketUpgradeResult.accept("dGhlIHNhbXBsZSBub25jZQ==")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 
     @Test
-    void framesOfAnyLengthComeWholeHoweverTheyArrive() {
+    void decodesFramesOfAnyLengthFromRandomChunks() {
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         List<String> sent = new ArrayList<>();
         for (int length : new int[] {0, 1, 125, 126, 65_535, 65_536, 70_000, 3}) {
@@ -46,11 +46,11 @@ class WebSocketFrameDecoderTest {
             frameDecoder.receive(bytes, at, end);
             at = end;
         }
-        assertThat(told).isEqualTo(sent);
+        assertThat(decoded).isEqualTo(sent);
     }
 
     @Test
-    void aMessageInPiecesIsToldOnceAndControlFramesMayComeBetween() {
+    void fragmentedMessageIsReassembledAcrossInterleavedControlFrames() {
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         frame(stream, 0x01, "one, ");
         frame(stream, 0x89, "there?");
@@ -59,11 +59,11 @@ class WebSocketFrameDecoderTest {
         frame(stream, 0x81, "four");
         frameDecoder.receive(stream.toByteArray(), 0, stream.size());
 
-        assertThat(told).containsExactly("ping there?", "one, two, three", "four");
+        assertThat(decoded).containsExactly("ping there?", "one, two, three", "four");
     }
 
     @Test
-    void aCloseHasAReason() {
+    void closeFrameThrowsWithCodeAndReason() {
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         frame(stream, 0x88, "\u0011Mslow consumer");
 

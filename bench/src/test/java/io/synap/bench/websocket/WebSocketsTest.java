@@ -31,7 +31,7 @@ class WebSocketsTest {
     }
 
     @Test
-    void everyDeliveryOfARoomIsTimed() throws IOException, InterruptedException {
+    void roomFanOutRecordsLatencyOfEveryDelivery() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
                 RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.port())) {
             fanoutLoad.connect(20, "/ws/streams/r");
@@ -52,7 +52,7 @@ class WebSocketsTest {
     }
 
     @Test
-    void anEventThatComesTwiceFails() throws IOException, InterruptedException {
+    void duplicateEventFailsTheMeasurement() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
                 RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.port())) {
             fanoutLoad.connect(1, "/ws/streams/r");
@@ -72,19 +72,19 @@ class WebSocketsTest {
     }
 
     @Test
-    void idleOnesAnswerPingsAndNoticeTheEnd() throws IOException, InterruptedException {
+    void idleConnectionsAnswerPingsAndDetectServerClose() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(
                         (client, _) -> client.frame(TinyWebSocketServer.PING, new byte[] {1, 2, 3}),
                         WebSocketsTest::nothing);
                 WebSocketEventLoop idle = new WebSocketEventLoop(server.port())) {
             idle.openIdle(100, "/ws");
             while (server.pongs() < 100) {
-                idle.pass(Duration.ofMillis(1));
+                idle.runFor(Duration.ofMillis(1));
             }
             assertThat(idle.pings()).isEqualTo(100);
             server.clients().getLast().frame(TinyWebSocketServer.CLOSE, new byte[] {3, (byte) 0xe9});
 
-            assertThatThrownBy(() -> idle.pass(Duration.ofSeconds(30)))
+            assertThatThrownBy(() -> idle.runFor(Duration.ofSeconds(30)))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessage("the server closed a WebSocket: 1001");
         }
@@ -94,16 +94,16 @@ class WebSocketsTest {
     void everyMessageOfAQueueIsAckedOnce() throws IOException, InterruptedException {
         TinyQueue queue = new TinyQueue(1);
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::nothing, queue)) {
-            OperationCost outcome = subscriber(server.port()).take(10_000, () -> 0);
+            OperationCost outcome = subscriber(server.port()).consume(10_000, () -> 0);
             assertThat(outcome.perSecond()).isPositive();
             assertThat(queue.acked).hasValue(10_000);
         }
     }
 
     @Test
-    void aMessageOfAQueueThatComesAgainFails() throws IOException {
+    void redeliveredQueueMessageFailsTheMeasurement() throws IOException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::nothing, new TinyQueue(2))) {
-            assertThatThrownBy(() -> subscriber(server.port()).take(10_000, () -> 0))
+            assertThatThrownBy(() -> subscriber(server.port()).consume(10_000, () -> 0))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessage("a message was received twice: 1-2");
         }

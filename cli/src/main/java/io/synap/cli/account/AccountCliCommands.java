@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The commands on users, API keys and roles. Stateless. */
+/** The CLI commands for users, API keys and roles. Stateless. */
 public final class AccountCliCommands {
     private static final CliResultPrinter MESSAGE =
             done(response -> response.get("message").text());
@@ -46,7 +46,7 @@ public final class AccountCliCommands {
         CliCommandGroup users = new CliCommandGroup("user", "Manage users.");
         users.command(
                         "add",
-                        "Create a user. The password is asked for, or read from standard input.",
+                        "Create a user. Prompts for the password, or reads it from standard input.",
                         NAME,
                         ROLES,
                         GRANTS)
@@ -64,22 +64,22 @@ public final class AccountCliCommands {
                         rows(
                                 "users",
                                 new TableColumns("username", "enabled")
-                                        .column("roles", "roles", AccountCliCommands::joined)
-                                        .column("permissions", "permissions", AccountCliCommands::permissions)));
+                                        .column("roles", "roles", AccountCliCommands::joinWithCommas)
+                                        .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
         users.command("show", "Show a user.", NAME).calls("user.get", result());
         users.command("remove", "Remove a user with its API keys.", NAME).calls("user.remove", MESSAGE);
         users.command(
                         "password",
-                        "Change a password. It is asked for, or read from standard input; for your own, the present"
-                                + " one in the first line.",
+                        "Change a password. Prompts for it, or reads standard input; to change your own, put the current"
+                                + " password on the first line.",
                         CliParameter.text("[NAME]", "username", "Default: your own."))
                 .runs(AccountCliCommands::changePassword);
-        users.command("grant", "Replace the roles, the permissions or both of a user.", NAME, ROLES, GRANTS)
+        users.command("grant", "Replace a user's roles, permissions or both.", NAME, ROLES, GRANTS)
                 .runs(run -> MESSAGE.print(run, run.call("user.change", requestWithGrants(run))));
         users.command("enable", "Enable a user.", NAME)
                 .runs(run ->
                         MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", true))));
-        users.command("disable", "Disable a user, also on open connections.", NAME)
+        users.command("disable", "Disable a user. This also applies to open connections.", NAME)
                 .runs(run ->
                         MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", false))));
         users.command("me", "Show your identity and permissions.").calls("auth.me", result());
@@ -103,7 +103,7 @@ public final class AccountCliCommands {
                     run.output().value(created, created.get("key").get("key").text());
                     return ExitCodes.OK;
                 });
-        keys.command("list", "List your API keys; as an administrator, all.")
+        keys.command("list", "List your API keys. Administrators see all keys.")
                 .calls(
                         "apikey.list",
                         rows(
@@ -111,8 +111,8 @@ public final class AccountCliCommands {
                                 new TableColumns("id", "name")
                                         .column("owner", "username")
                                         .column("expires", "expires_at")
-                                        .column("from", "allowed_ips", AccountCliCommands::joined)
-                                        .column("permissions", "permissions", AccountCliCommands::permissions)));
+                                        .column("from", "allowed_ips", AccountCliCommands::joinWithCommas)
+                                        .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
         keys.command("remove", "Remove an API key.", ID).calls("apikey.remove", MESSAGE);
         return keys;
     }
@@ -126,19 +126,19 @@ public final class AccountCliCommands {
                                 "roles",
                                 new TableColumns("name")
                                         .column("built in", "built_in")
-                                        .column("permissions", "permissions", AccountCliCommands::permissions)));
+                                        .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
         roles.command("set", "Create or replace a role.", ROLE, GRANTS)
                 .runs(run -> MESSAGE.print(run, run.call("role.set", requestWithGrants(run))));
-        roles.command("remove", "Remove a role that no user has.", ROLE).calls("role.remove", MESSAGE);
+        roles.command("remove", "Remove a role that is not assigned to any user.", ROLE).calls("role.remove", MESSAGE);
         return roles;
     }
 
-    private static Value joined(Value texts) {
+    private static Value joinWithCommas(Value texts) {
         return new Value.Text(texts.elements().stream().map(Value::text).collect(Collectors.joining(", ")));
     }
 
-    /** As {@code --grant} takes them, with one action each. */
-    private static Value permissions(Value grants) {
+    /** Formats permissions in the syntax of {@code --grant}, with one action per entry. */
+    private static Value formatPermissions(Value grants) {
         return new Value.Text(grants.elements().stream()
                 .map(grant ->
                         grant.get("resource").text() + "=" + grant.get("action").text())
@@ -151,15 +151,15 @@ public final class AccountCliCommands {
         run.find(GRANTS)
                 .ifPresent(grants -> request.objects(
                         "permissions",
-                        grants.stream().map(AccountCliCommands::grant).toList()));
+                        grants.stream().map(AccountCliCommands::parseGrant).toList()));
         return request;
     }
 
-    private static CliRequestBuilder grant(String text) {
+    private static CliRequestBuilder parseGrant(String text) {
         int equals = text.lastIndexOf('=');
         if (equals < 1) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is no permission; use RESOURCE=ACTIONS, such as queue:jobs-*=read,write");
+                    "'" + text + "' is not a valid permission; use RESOURCE=ACTIONS, such as queue:jobs-*=read,write");
         }
         return new CliRequestBuilder()
                 .text("resource", text.substring(0, equals))
@@ -170,7 +170,7 @@ public final class AccountCliCommands {
         CliRequestBuilder request = run.request();
         Value currentUser = run.call("auth.me", new CliRequestBuilder()).get("username");
         if (!request.has("username") || run.firstArgument().equals(currentUser.text())) {
-            request.text("old_password", PasswordPrompt.read(run.context(), "Present password"));
+            request.text("old_password", PasswordPrompt.read(run.context(), "Current password"));
         }
         request.text("new_password", PasswordPrompt.readNew(run.context(), "New password"));
         return MESSAGE.print(run, run.call("auth.password", request));

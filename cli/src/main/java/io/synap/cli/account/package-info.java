@@ -1,4 +1,4 @@
-/** The commands on users, API keys and roles. */
+/** The CLI commands for users, API keys and roles. */
 @NullMarked
 package io.synap.cli.account;
 

@@ -18,6 +18,7 @@ import java.util.Set;
 
 /** Sends any command of the server by its name. Stateless. */
 public final class GenericCliCommand {
+    /** Subscription commands whose names do not end in {@code .subscribe}. */
     private static final Set<String> OTHER_SUBSCRIPTIONS = Set.of("kv.watch", "presence.join");
 
     private static final CliParameter<String> NAME = CliParameter.text("[COMMAND]", "", "");
@@ -36,7 +37,7 @@ public final class GenericCliCommand {
                                 + " print events until interrupted.")
                 .with(NAME, FIELDS)
                 .with(LIST, JSON)
-                .with(CliSubscriptionPrinter.ALL)
+                .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .usage(help -> help.footer(
                         "",
                         "NAME=VALUE is text (also - and @FILE), NAME:=JSON is any JSON value:",
@@ -47,7 +48,7 @@ public final class GenericCliCommand {
 
     private static int run(CliInvocation run) {
         if (run.has(NAME) == run.has(LIST)) {
-            throw run.misused("use either COMMAND or --list");
+            throw run.usageError("use either COMMAND or --list");
         }
         if (run.has(LIST)) {
             return field("commands").print(run, run.call("command.list", new CliRequestBuilder()));
@@ -59,14 +60,14 @@ public final class GenericCliCommand {
                     run,
                     name,
                     request,
-                    "following; Ctrl-C ends it",
+                    "following; press Ctrl-C to stop",
                     (_, event) -> event.type() + "  "
                             + PlainTextFormatter.escaped(
                                     JsonValueFormatter.of(new Value.Structure(event.members())), true));
         }
-        // Always over the WebSocket, because a route of HTTP cannot carry every kind of argument.
-        Value reply = CliInvocation.await(run.client().command(name, request.make()));
-        return result().okIf(answer -> !answer.isNull()).print(run, reply);
+        // Always uses the WebSocket, because HTTP routes cannot carry every argument type.
+        Value reply = CliInvocation.await(run.client().command(name, request.build()));
+        return result().okIf(value -> !value.isNull()).print(run, reply);
     }
 
     private static CliRequestBuilder request(CliInvocation run) {
@@ -74,28 +75,28 @@ public final class GenericCliCommand {
         for (String argument : run.find(FIELDS).orElse(List.of())) {
             int equals = argument.indexOf('=');
             if (equals < 1 || argument.startsWith(":=")) {
-                throw run.misused("'" + argument + "' is neither NAME=VALUE nor NAME:=JSON");
+                throw run.usageError("'" + argument + "' is neither NAME=VALUE nor NAME:=JSON");
             }
             boolean isJson = argument.charAt(equals - 1) == ':';
             String name = argument.substring(0, isJson ? equals - 1 : equals);
             String value = argument.substring(equals + 1);
             if (request.has(name)) {
-                throw run.misused("'" + name + "' is specified twice");
+                throw run.usageError("'" + name + "' is specified twice");
             }
             if (!isJson) {
                 request.bytes(name, run.content(value));
-            } else if (JsonToRequestConverter.isDocument(value)) {
+            } else if (JsonToRequestConverter.isValidJson(value)) {
                 request.json(name, value);
             } else {
-                throw run.misused("'" + value + "' is not valid JSON");
+                throw run.usageError("'" + value + "' is not valid JSON");
             }
         }
         run.find(JSON)
-                .ifPresent(document -> request.and(JsonToRequestConverter.members(bytes(run, document), "--json")));
+                .ifPresent(document -> request.merge(JsonToRequestConverter.toRequest(readDocument(run, document), "--json")));
         return request;
     }
 
-    private static byte[] bytes(CliInvocation run, String document) {
+    private static byte[] readDocument(CliInvocation run, String document) {
         return document.equals("-") || document.startsWith("@")
                 ? run.content(document)
                 : document.getBytes(StandardCharsets.UTF_8);

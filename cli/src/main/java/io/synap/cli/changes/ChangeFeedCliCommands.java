@@ -13,7 +13,7 @@ import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Locale;
 
-/** The commands on the change feed. Stateless. */
+/** The CLI commands for the change feed. Stateless. */
 public final class ChangeFeedCliCommands {
     private static final CliParameter<String> CURSOR =
             CliParameter.text("--cursor CURSOR", "", "Continue after the change with this cursor.");
@@ -41,14 +41,14 @@ public final class ChangeFeedCliCommands {
                 "changes", "Read the change feed (change data capture): all changes of the data, in order.");
         changes.command("tail", "Print changes as they happen.")
                 .with(SELECTION)
-                .with(CliSubscriptionPrinter.ALL)
+                .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .runs(run -> CliSubscriptionPrinter.print(
                         run,
                         "changes.subscribe",
                         request(run),
-                        "following the changes; Ctrl-C ends it",
+                        "following the changes; press Ctrl-C to stop",
                         (style, event) -> event.type().equals("gap")
-                                ? CliEventLineBuilder.missing(style)
+                                ? CliEventLineBuilder.gapLine(style)
                                 : describe(style, new Value.Structure(event.members()))));
         changes.command(
                         "read",
@@ -78,7 +78,7 @@ public final class ChangeFeedCliCommands {
             return ExitCodes.OK;
         }
         for (Value change : page.get("data").elements()) {
-            output.described(change, describe(output.style(), change));
+            output.styledEvent(change, describe(output.style(), change));
         }
         output.flush();
         output.note("cursor " + page.get("metadata").get("cursor").text());

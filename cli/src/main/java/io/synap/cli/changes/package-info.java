@@ -1,4 +1,4 @@
-/** The commands on the change feed. */
+/** The CLI commands for the change feed. */
 @NullMarked
 package io.synap.cli.changes;
 

@@ -18,28 +18,31 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** A command for each of {@link RespCommandMappings}: its required fields are arguments, and the others are options. Stateless. */
+/**
+ * Generates a CLI command for each entry of {@link RespCommandMappings}. Required fields become positional arguments,
+ * and the other fields become options. Stateless.
+ */
 public final class CollectionCliCommands {
     private static final Set<RespArgumentType> REPEATED =
             EnumSet.of(RespArgumentType.KEYS, RespArgumentType.VALUES, RespArgumentType.OCTETS, RespArgumentType.PAIRS);
 
-    /** The ranges of bitmaps count bytes, as in Redis. The server's default is bits. */
+    /** Bitmap ranges default to bytes, as in Redis. The server's default is bits. */
     private static final CliParameter<String> BITMAP_UNIT = CliParameter.choice(
                     "--unit UNIT", "unit", "One of byte, bit. Default: byte.", "byte", "bit")
             .withDefault("byte");
 
     private CollectionCliCommands() {}
 
-    /** Adds a group for each family. */
-    public static void addTo(Map<String, Supplier<CliCommandNode>> all) {
-        all.put("hash", () -> withStats("hash", "Use hashes: fields with values."));
-        all.put("list", () -> withStats("list", "Use lists."));
-        all.put("set", () -> withStats("set", "Use sets."));
-        all.put("sortedset", () -> withStats("sortedset", "Use sorted sets: members with scores."));
-        all.put("bitmap", () -> withStats("bitmap", "Use bitmaps."));
-        all.put("hyperloglog", () -> withStats("hyperloglog", "Use HyperLogLogs, which estimate cardinality."));
-        all.put("geospatial", () -> withStats("geospatial", "Use geospatial indexes."));
-        all.put("script", CollectionCliCommands::scripts);
+    /** Adds a command group for each data type, and one for scripts. */
+    public static void addTo(Map<String, Supplier<CliCommandNode>> factories) {
+        factories.put("hash", () -> withStats("hash", "Use hashes: fields with values."));
+        factories.put("list", () -> withStats("list", "Use lists."));
+        factories.put("set", () -> withStats("set", "Use sets."));
+        factories.put("sortedset", () -> withStats("sortedset", "Use sorted sets: members with scores."));
+        factories.put("bitmap", () -> withStats("bitmap", "Use bitmaps."));
+        factories.put("hyperloglog", () -> withStats("hyperloglog", "Use HyperLogLogs, which estimate cardinality."));
+        factories.put("geospatial", () -> withStats("geospatial", "Use geospatial indexes."));
+        factories.put("script", CollectionCliCommands::scripts);
     }
 
     private static CliCommandGroup withStats(String family, String description) {
@@ -58,9 +61,9 @@ public final class CollectionCliCommands {
                         "transaction",
                         "Execute several commands as one transaction. Exit code 1 if a watched key has changed.")
                 .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
-                .with(CliParameter.json("--watch JSON", "watch", "The version that each of these keys must have."))
+                .with(CliParameter.json("--watch JSON", "watch", "Expected version of each watched key."))
                 .with(CliParameter.json(
-                        "--watch-rooms JSON", "watch_rooms", "The next offset that each of these rooms must have."))
+                        "--watch-rooms JSON", "watch_rooms", "Expected next offset of each watched room."))
                 .calls(
                         "transaction.run",
                         CliResultPrinter.result()
@@ -79,7 +82,7 @@ public final class CollectionCliCommands {
                     command.alias(verb);
                 } else {
                     command = group.command(verb, "As " + mapping.redisName() + " of Redis.");
-                    complete(command, mapping);
+                    configureCommand(command, mapping);
                 }
                 previous = mapping;
             }
@@ -87,17 +90,17 @@ public final class CollectionCliCommands {
         return group;
     }
 
-    private static void complete(CliCommand command, RespCommandMapping mapping) {
+    private static void configureCommand(CliCommand command, RespCommandMapping mapping) {
         List<Argument> fields = mapping.fields();
-        boolean restTaken = false;
+        boolean hasVariadicArgument = false;
         for (int i = 0; i < fields.size(); i++) {
             Argument field = fields.get(i);
             String label = field.name().toUpperCase(Locale.ROOT);
             boolean isLast = fields.subList(i + 1, fields.size()).stream()
                     .noneMatch(later -> later.required() || REPEATED.contains(later.type()));
-            if (REPEATED.contains(field.type()) && isLast && !restTaken) {
+            if (REPEATED.contains(field.type()) && isLast && !hasVariadicArgument) {
                 command.with(parameter(field.required() ? label + "..." : "[" + label + "...]", field));
-                restTaken = true;
+                hasVariadicArgument = true;
             } else if (field.required() && !REPEATED.contains(field.type())) {
                 command.with(parameter(label, field));
             } else if (mapping.name().startsWith("bitmap.") && field.name().equals("unit")) {
@@ -121,22 +124,22 @@ public final class CollectionCliCommands {
 
     private static CliParameter<?> parameter(String synopsis, Argument field) {
         String name = field.name();
-        String usual = field.defaultValue().isEmpty() ? "" : "Default: " + field.defaultValue() + ".";
+        String defaultHelp = field.defaultValue().isEmpty() ? "" : "Default: " + field.defaultValue() + ".";
         return switch (field.type()) {
-            case KEY, VALUE -> CliParameter.text(synopsis, name, usual);
+            case KEY, VALUE -> CliParameter.text(synopsis, name, defaultHelp);
             case TEXT ->
                 name.equals("script")
-                        ? CliParameter.content(synopsis, name, "The text, - for standard input, or @FILE.")
-                        : CliParameter.text(synopsis, name, usual);
+                        ? CliParameter.content(synopsis, name, "Script source, - for standard input, or @FILE.")
+                        : CliParameter.text(synopsis, name, defaultHelp);
             case KEYS, VALUES, OCTETS -> CliParameter.texts(synopsis, name, "One or more.");
-            case INTEGER, COUNT -> CliParameter.signed(synopsis, name, usual);
-            case NUMBER -> CliParameter.decimal(synopsis, name, usual);
+            case INTEGER, COUNT -> CliParameter.signed(synopsis, name, defaultHelp);
+            case NUMBER -> CliParameter.decimal(synopsis, name, defaultHelp);
             case FLAG -> CliParameter.flag(synopsis, name, "The option " + name.toUpperCase(Locale.ROOT) + ".");
             case WORD ->
                 CliParameter.choice(
                         synopsis,
                         name,
-                        "One of " + String.join(", ", field.words()) + ". " + usual,
+                        "One of " + String.join(", ", field.words()) + ". " + defaultHelp,
                         field.words().toArray(String[]::new));
             case PAIRS -> CliParameter.pairs(synopsis, name, "FIELD=VALUE, one or more.");
             case NUMBERS -> CliParameter.json(synopsis, name, "A JSON list of numbers.");

@@ -1,4 +1,4 @@
-/** The commands on collections, bitmaps, HyperLogLogs, places and scripts. */
+/** The CLI commands for collections, bitmaps, HyperLogLogs, geospatial indexes and scripts. */
 @NullMarked
 package io.synap.cli.collection;
 

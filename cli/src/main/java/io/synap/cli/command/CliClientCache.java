@@ -24,7 +24,7 @@ public final class CliClientCache implements AutoCloseable {
 
     private List<String> servers = List.of();
     private TlsFiles tls = TlsFiles.NONE;
-    private CliCredentials login = CliCredentials.NONE;
+    private CliCredentials credentials = CliCredentials.NONE;
     /** Prompted passwords by user name, so that each is asked for once. */
     private final Map<String, String> passwords = new HashMap<>();
 
@@ -35,31 +35,31 @@ public final class CliClientCache implements AutoCloseable {
      *
      * @throws io.synap.client.error.UnavailableException if no server accepts connections
      */
-    public synchronized SynapClient to(List<String> endpoints, TlsFiles files, CliCredentials who, Duration deadline) {
-        SynapClient present = client;
-        if (present == null || !servers.equals(endpoints) || !tls.equals(files) || !login.equals(who)) {
+    public synchronized SynapClient clientFor(List<String> endpoints, TlsFiles files, CliCredentials newCredentials, Duration deadline) {
+        SynapClient cached = client;
+        if (cached == null || !servers.equals(endpoints) || !tls.equals(files) || !credentials.equals(newCredentials)) {
             close();
             ServerAddress.firstListening(endpoints);
-            check(files);
+            validateTlsFiles(files);
             ClientLogPrinter.install();
             ClientOptions options = new ClientOptions();
             endpoints.forEach(options::endpoint);
             files.authorities().ifPresent(options::certificateAuthority);
-            files.identity().ifPresent(own -> options.clientCertificate(own.certificate(), own.key()));
-            if (who.isPresent()) {
-                var _ = who.user().isEmpty() ? options.key(who.secret()) : options.user(who.user(), who.secret());
+            files.identity().ifPresent(identity -> options.clientCertificate(identity.certificate(), identity.key()));
+            if (newCredentials.isPresent()) {
+                var _ = newCredentials.user().isEmpty() ? options.key(newCredentials.secret()) : options.user(newCredentials.user(), newCredentials.secret());
             }
-            present = SynapClient.connect(options);
-            client = present;
+            cached = SynapClient.connect(options);
+            client = cached;
             servers = List.copyOf(endpoints);
             tls = files;
-            login = who;
+            credentials = newCredentials;
         }
-        return present.within(deadline);
+        return cached.within(deadline);
     }
 
-    /** The client would try to connect with a wrong file until the deadline. */
-    static void check(TlsFiles files) {
+    /** Validates the TLS files up front. Otherwise the client would retry with an invalid file until the deadline. */
+    static void validateTlsFiles(TlsFiles files) {
         try {
             if (!files.equals(TlsFiles.NONE)) {
                 var _ = files.context();
@@ -82,20 +82,20 @@ public final class CliClientCache implements AutoCloseable {
     }
 
     public synchronized State state() {
-        SynapClient present = client;
-        if (present == null) {
+        SynapClient cached = client;
+        if (cached == null) {
             return State.NONE;
         }
-        return present.isConnected() ? State.OPEN : State.LOST;
+        return cached.isConnected() ? State.OPEN : State.LOST;
     }
 
     /** Closes the client. The next use creates another one. */
     @Override
     public synchronized void close() {
-        SynapClient present = client;
-        if (present != null) {
+        SynapClient cached = client;
+        if (cached != null) {
             client = null;
-            present.close();
+            cached.close();
         }
     }
 }

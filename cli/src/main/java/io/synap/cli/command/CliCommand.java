@@ -53,13 +53,13 @@ public final class CliCommand implements CliCommandNode {
         return this;
     }
 
-    public CliCommand with(CliParameter<?>... more) {
-        parameters.addAll(List.of(more));
+    public CliCommand with(CliParameter<?>... additional) {
+        parameters.addAll(List.of(additional));
         return this;
     }
 
-    public CliCommand with(List<? extends CliParameter<?>> more) {
-        parameters.addAll(more);
+    public CliCommand with(List<? extends CliParameter<?>> additional) {
+        parameters.addAll(additional);
         return this;
     }
 
@@ -75,7 +75,7 @@ public final class CliCommand implements CliCommandNode {
         return this;
     }
 
-    /** Asks the user for confirmation first. In the question {@code %s} is the first argument. */
+    /** Prompts for confirmation before running. In the question, {@code %s} is replaced by the first argument. */
     public CliCommand confirm(String question) {
         parameters.add(ConfirmationPrompt.YES);
         this.question = question;
@@ -93,9 +93,9 @@ public final class CliCommand implements CliCommandNode {
         return runs(run -> CliPageFetcher.print(run, request, columns));
     }
 
-    /** Prints the events of a subscription. In the note {@code %s} is the first argument. */
+    /** Prints the events of a subscription. In the note, {@code %s} is replaced by the first argument. */
     public CliCommand follows(String request, String note, CliSubscriptionPrinter.EventFormat format) {
-        parameters.addAll(CliSubscriptionPrinter.ALL);
+        parameters.addAll(CliSubscriptionPrinter.STOP_OPTIONS);
         return runs(run ->
                 CliSubscriptionPrinter.print(run, request, run.request(), note.formatted(run.firstArgument()), format));
     }

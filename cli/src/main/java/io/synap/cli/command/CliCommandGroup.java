@@ -14,14 +14,14 @@ public final class CliCommandGroup implements CliCommandNode {
     private final String name;
     private final String description;
     private final List<CliCommandNode> commands = new ArrayList<>();
-    private final Map<String, String> implied = new HashMap<>();
+    private final Map<String, String> impliedCommandByOption = new HashMap<>();
 
     public CliCommandGroup(String name, String description) {
         this.name = name;
         this.description = description;
     }
 
-    /** Adds a command, which the caller then completes. */
+    /** Adds a command and returns it for further configuration. */
     public CliCommand command(String command, String summary, CliParameter<?>... parameters) {
         CliCommand added = new CliCommand(command, summary, parameters);
         commands.add(added);
@@ -33,9 +33,9 @@ public final class CliCommandGroup implements CliCommandNode {
         return this;
     }
 
-    /** Lets a command line with this option omit the name of the command. */
+    /** Makes an option imply a subcommand, so that the subcommand's name can be omitted. */
     public void implies(String option, String command) {
-        implied.put(option, command);
+        impliedCommandByOption.put(option, command);
     }
 
     @Override
@@ -48,16 +48,16 @@ public final class CliCommandGroup implements CliCommandNode {
         Usage usage = new Usage();
         CommandSpec spec = usage.spec.name(name).add(GlobalCliOptions.HELP.toSpec(0));
         spec.usageMessage().description(description).synopsisSubcommandLabel("COMMAND");
-        List<CliCommandNode> named = words.isEmpty()
+        List<CliCommandNode> matching = words.isEmpty()
                 ? List.of()
                 : commands.stream()
                         .filter(each -> each.names().contains(words.getFirst()))
                         .toList();
-        List<String> rest = named.isEmpty() ? List.of() : words.subList(1, words.size());
-        for (CliCommandNode command : named.isEmpty() ? commands : named) {
+        List<String> rest = matching.isEmpty() ? List.of() : words.subList(1, words.size());
+        for (CliCommandNode command : matching.isEmpty() ? commands : matching) {
             spec.addSubcommand(command.names().getFirst(), command.toSpec(context, rest));
         }
-        implied.forEach((option, command) -> spec.preprocessor((arguments, _, _, _) -> {
+        impliedCommandByOption.forEach((option, command) -> spec.preprocessor((arguments, _, _, _) -> {
             if (arguments.contains(option) && !spec.subcommands().containsKey(arguments.peek())) {
                 arguments.push(command);
             }

@@ -9,9 +9,10 @@ public sealed interface CliCommandNode permits CliCommand, CliCommandGroup {
     List<String> names();
 
     /**
-     * The same for picocli.
+     * Builds the picocli model of this node.
      *
-     * @param words the rest of the command line; commands that it does not name may be left out. Empty for all commands
+     * @param words the remaining command-line arguments; subcommands that they do not name may be omitted. An empty
+     *     list builds all subcommands
      */
     CommandSpec toSpec(CliContext context, List<String> words);
 }

@@ -39,13 +39,16 @@ public record CliCredentials(String user, String secret) {
         return !secret.isEmpty();
     }
 
-    /** Lets further commands log in the same way. A password that was typed stays with the {@link CliClientCache}. */
+    /**
+     * Stores these credentials in the environment for subsequent commands. A prompted password stays in the
+     * {@link CliClientCache}.
+     */
     public void addTo(Map<String, String> environment) {
         environment.put(USER, user);
         environment.put(KEY, user.isEmpty() ? secret : "");
     }
 
-    /** Adds the header Authorization, if there are credentials. */
+    /** Adds the Authorization header if there are credentials. */
     public HttpRequest.Builder addTo(HttpRequest.Builder request) {
         if (!isPresent()) {
             return request;
@@ -57,12 +60,12 @@ public record CliCredentials(String user, String secret) {
         return request.header("Authorization", value);
     }
 
-    /** The command of the Redis protocol. */
-    public List<String> command() {
+    /** Returns the RESP {@code AUTH} command for these credentials. */
+    public List<String> authCommand() {
         return user.isEmpty() ? List.of("AUTH", secret) : List.of("AUTH", user, secret);
     }
 
-    /** Without the secret. */
+    /** Omits the secret. */
     @Override
     public String toString() {
         return user.isEmpty() ? "a key" : user;

@@ -29,14 +29,14 @@ public final class CliErrorReporter {
     /** Reports the failure of a command. */
     public int report(Exception failure, CommandLine line) {
         return switch (failure) {
-            case SynapClientException known ->
-                print(line.getErr(), known.code() + " " + known.detail(), hintOf(known), ExitCodes.of(known));
-            case ParameterException wrong -> UsageErrorReporter.report(wrong, this);
+            case SynapClientException clientError ->
+                print(line.getErr(), clientError.code() + " " + clientError.detail(), hintOf(clientError), ExitCodes.of(clientError));
+            case ParameterException usageError -> UsageErrorReporter.report(usageError, this);
             case UncheckedIOException io -> report(Objects.requireNonNull(io.getCause()), line);
             case IOException io -> report(io, line);
             case InterruptedException _ -> ExitCodes.INTERRUPTED;
-            case IllegalArgumentException wrong ->
-                print(line.getErr(), "USAGE " + wrong.getMessage(), helpOf(line), ExitCodes.USAGE);
+            case IllegalArgumentException usageError ->
+                print(line.getErr(), "USAGE " + usageError.getMessage(), helpHint(line), ExitCodes.USAGE);
             default ->
                 print(
                         line.getErr(),
@@ -66,7 +66,7 @@ public final class CliErrorReporter {
         return text.contains("broken pipe") || text.contains("pipe closed") || text.contains("being closed");
     }
 
-    static String helpOf(CommandLine line) {
+    static String helpHint(CommandLine line) {
         return "'" + line.getCommandSpec().qualifiedName() + " --help' shows the usage";
     }
 

@@ -29,13 +29,13 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Plain HTTP requests, for uploads and for commands about a server itself. A member of a cluster answers the latter itself, also without a
- * leader, but forwards a WebSocket to its leader. Stateless.
+ * Sends plain HTTP requests for uploads and node-local commands. A cluster member serves node-local HTTP requests
+ * itself, even without a leader, whereas it forwards WebSocket connections to the leader. Stateless.
  */
 public final class CliHttpClient {
     private static final String API = "/api/v1";
 
-    private static final int DOWNLOAD_BYTES = 64 << 10;
+    private static final int DOWNLOAD_BUFFER_BYTES = 64 << 10;
 
     /** Reads a response. */
     public interface BodyReader<T> {
@@ -44,8 +44,8 @@ public final class CliHttpClient {
 
     private CliHttpClient() {}
 
-    /** Sends a command by its route if it is about the server itself; empty for all other commands. */
-    static Optional<Value> callIfAboutServer(CliInvocation run, String command, Value fields) {
+    /** Sends a node-local command over its HTTP route. Returns empty for all other commands. */
+    static Optional<Value> callIfNodeLocal(CliInvocation run, String command, Value fields) {
         String route = switch (command) {
             case "info" -> "GET /info" + query("section", fields.get("section"));
             case "config.show" -> "GET /config";
@@ -69,44 +69,40 @@ public final class CliHttpClient {
         return value.isNull() ? "" : "?" + name + "=" + URLEncoder.encode(value.text(), StandardCharsets.UTF_8);
     }
 
-    /**
-     * The JSON document of a response.
-     *
-     * @throws SynapClientException if the server returned an error
-     */
+    /** Sends a request and parses the JSON response. @throws SynapClientException if the server returned an error */
     public static Value json(CliInvocation run, String method, String path, Duration timeout) {
         return json(run, method, path, "", timeout);
     }
 
     /** As {@link #json(CliInvocation, String, String, Duration)}, for a request with a body. */
     public static Value json(CliInvocation run, String method, String path, String body, Duration timeout) {
-        return document(text(run, method, path, body, timeout));
+        return parseJson(text(run, method, path, body, timeout));
     }
 
-    /** As {@link #json(CliInvocation, String, String, String, Duration)}, for any text. */
+    /** Like {@link #json(CliInvocation, String, String, String, Duration)}, but returns the response body unparsed. */
     public static String text(CliInvocation run, String method, String path, String body, Duration timeout) {
         HttpRequest.Builder request = HttpRequest.newBuilder().method(method, BodyPublishers.noBody());
         if (!body.isEmpty()) {
             request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(body));
         }
-        return send(run, request, path, timeout, checked(method));
+        return send(run, request, path, timeout, statusCheckingReader(method));
     }
 
-    /** Posts bytes once the server has agreed to read them, and returns the JSON document of the response. */
+    /** Posts bytes with {@code Expect: 100-continue}, and parses the JSON response. */
     public static Value upload(CliInvocation run, String path, BodyPublisher bytes, Duration timeout) {
         HttpRequest.Builder request = HttpRequest.newBuilder()
                 .header("Content-Type", "application/octet-stream")
                 .expectContinue(true)
                 .POST(bytes);
-        return document(send(run, request, path, timeout, checked("POST")));
+        return parseJson(send(run, request, path, timeout, statusCheckingReader("POST")));
     }
 
     /**
-     * Copies the body of a response as it arrives, and returns its size.
+     * Streams the response body to the target, and returns its size in bytes.
      *
-     * @param timeout until the response starts
-     * @throws SynapClientException also if the response breaks
-     * @throws UncheckedIOException if the target fails
+     * @param timeout the maximum wait for the response headers
+     * @throws SynapClientException if the request fails or the response is truncated
+     * @throws UncheckedIOException if writing to the target fails
      */
     public static long download(
             CliInvocation run, String path, CliRequestBuilder arguments, OutputStream target, Duration timeout) {
@@ -120,9 +116,9 @@ public final class CliHttpClient {
                                 StandardCharsets.UTF_8)));
         return send(run, HttpRequest.newBuilder(), path + query, timeout, (status, body) -> {
             if (status != 200) {
-                throw refusal("GET", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
+                throw toException("GET", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
             }
-            byte[] buffer = new byte[DOWNLOAD_BYTES];
+            byte[] buffer = new byte[DOWNLOAD_BUFFER_BYTES];
             long size = 0;
             try {
                 for (int count; (count = body.read(buffer)) >= 0; size += count) {
@@ -131,7 +127,7 @@ public final class CliHttpClient {
             } catch (IOException e) {
                 throw SynapClientException.of(
                         ClientFault.CONNECTION_LOST,
-                        "the response broke after " + size + " bytes, so it is incomplete",
+                        "the response was cut off after " + size + " bytes, so it is incomplete",
                         e);
             }
             return size;
@@ -139,13 +135,14 @@ public final class CliHttpClient {
     }
 
     /**
-     * Posts arguments, and emits the server-sent events of the response, each with one line of JSON. Returns the data
-     * of the event {@code done}.
+     * Posts the arguments and emits the response's server-sent events, each with one line of JSON. Returns the data of
+     * the {@code done} event.
      *
-     * @param timeout until the response starts
-     * @throws SynapClientException also for an event {@code error}, and if the response breaks
+     * @param timeout the maximum wait for the response headers
+     * @throws SynapClientException if the request fails, an {@code error} event arrives or the response is
+     *     truncated
      */
-    public static Value events(
+    public static Value streamEvents(
             CliInvocation run,
             String path,
             CliRequestBuilder arguments,
@@ -156,7 +153,7 @@ public final class CliHttpClient {
                 .POST(BodyPublishers.ofString(JsonValueFormatter.of(arguments.scalars())));
         return send(run, request, path, timeout, (status, body) -> {
             if (status != 200) {
-                throw refusal("POST", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
+                throw toException("POST", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
             }
             BufferedReader lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
             String type = "";
@@ -167,14 +164,14 @@ public final class CliHttpClient {
                     String data = line.substring("data: ".length());
                     switch (type) {
                         case "done" -> {
-                            return document(data);
+                            return parseJson(data);
                         }
-                        case "error" -> throw refusal("POST", 500, data);
-                        default -> reader.accept(type, document(data));
+                        case "error" -> throw toException("POST", 500, data);
+                        default -> reader.accept(type, parseJson(data));
                     }
                 }
             }
-            throw new IOException("the response has ended before the answer");
+            throw new IOException("the event stream ended before the final result");
         });
     }
 
@@ -187,17 +184,17 @@ public final class CliHttpClient {
         }
     }
 
-    private static BodyReader<String> checked(String method) {
+    private static BodyReader<String> statusCheckingReader(String method) {
         return (status, body) -> {
             String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
             if (status >= 300) {
-                throw refusal(method, status, text);
+                throw toException(method, status, text);
             }
             return text;
         };
     }
 
-    private static SynapClientException refusal(String method, int status, String body) {
+    private static SynapClientException toException(String method, int status, String body) {
         if (status / 100 == 3) {
             return SynapClientException.of(
                     ClientFault.PROTOCOL_BROKEN,
@@ -208,22 +205,22 @@ public final class CliHttpClient {
             // A proxy may have forwarded the request before it lost the server.
             return SynapClientException.of(
                     method.equals("GET") ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
-                    "a proxy answers " + status + " in the place of the server",
+                    "a proxy answers " + status + " instead of the server",
                     null);
         }
-        Value problem = document(body);
+        Value problem = parseJson(body);
         return SynapClientException.ofServer(
                 problem.get("code").textIfAny().orElse("HTTP_" + status),
                 problem.get("detail").textIfAny().orElse("status " + status));
     }
 
-    private static Value document(String body) {
+    private static Value parseJson(String body) {
         try {
             return JsonValueParser.parse(body);
         } catch (IllegalArgumentException e) {
             throw SynapClientException.of(
                     ClientFault.PROTOCOL_BROKEN,
-                    "the answer is not JSON; a proxy or another program has sent it",
+                    "the response is not JSON; a proxy or another program has sent it",
                     e);
         }
     }
@@ -231,10 +228,10 @@ public final class CliHttpClient {
     private static <T> T send(
             CliInvocation run, HttpRequest.Builder request, String path, Duration timeout, BodyReader<T> reader) {
         ServerAddress address = ServerAddress.firstListening(run.servers());
-        CliClientCache.check(run.tls());
+        CliClientCache.validateTlsFiles(run.tls());
         try {
             return exchange(
-                    run.login().addTo(request.uri(address.http(path)).timeout(timeout)),
+                    run.credentials().addTo(request.uri(address.http(path)).timeout(timeout)),
                     run.tls().context(),
                     reader);
         } catch (InterruptedException e) {

@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionStage;
 
-/** Limits the number of calls in progress, and shows how much they have done. Confined to one thread. */
+/** Limits the number of in-flight calls, and advances a progress bar as they complete. Confined to one thread. */
 public final class CliInFlightLimiter {
     private static final int CALLS_MAX = 8;
 

@@ -25,9 +25,9 @@ import picocli.CommandLine.ParameterException;
  */
 public final class CliInvocation implements Callable<Integer> {
     private static final Duration DEADLINE = Duration.ofSeconds(10);
-    /** For requests that wait on the server. The time is added to the deadline. */
+    /** The option of long-polling requests. Its value is added to the deadline. */
     public static final CliParameter<Duration> WAIT =
-            CliParameter.time("--wait TIME", "wait_ms", "Long-polling timeout if there are none.");
+            CliParameter.time("--wait TIME", "wait_ms", "How long to block if no data is available (long polling).");
 
     private final CliCommand command;
     private final CliContext context;
@@ -40,7 +40,7 @@ public final class CliInvocation implements Callable<Integer> {
         this.arguments = arguments;
     }
 
-    /** The same command for picocli. */
+    /** Returns the picocli model of this command. */
     CommandSpec spec() {
         return spec;
     }
@@ -54,7 +54,7 @@ public final class CliInvocation implements Callable<Integer> {
         try {
             return command.run(this);
         } catch (SynapClientException e) {
-            throw ConnectionErrorHints.added(e);
+            throw ConnectionErrorHints.withHint(e);
         }
     }
 
@@ -67,14 +67,14 @@ public final class CliInvocation implements Callable<Integer> {
         return GlobalCliOptions.servers(this);
     }
 
-    /** The files for servers with TLS. */
+    /** Returns the TLS certificate and key files. */
     public TlsFiles tls() {
         return GlobalCliOptions.tls(this);
     }
 
     /** The credentials for the server. */
-    public CliCredentials login() {
-        return GlobalCliOptions.login(this);
+    public CliCredentials credentials() {
+        return GlobalCliOptions.credentials(this);
     }
 
     /** The time limit of a call. */
@@ -82,7 +82,9 @@ public final class CliInvocation implements Callable<Integer> {
         return deadlineOr(DEADLINE);
     }
 
-    /** The time limit of a call, with another default for slow commands. */
+    /**
+     * Returns the value of {@code --deadline}, or the specified default. Slow commands use this to raise the default.
+     */
     public Duration deadlineOr(Duration defaultTime) {
         return GlobalCliOptions.deadline(this).orElse(defaultTime);
     }
@@ -93,7 +95,7 @@ public final class CliInvocation implements Callable<Integer> {
         return argument != null && isPresent(argument) && !isOff(argument);
     }
 
-    /** Whether it is a flag with the value false. */
+    /** Whether the argument is a flag that is explicitly set to false. */
     private static boolean isOff(ArgSpec argument) {
         return argument.arity().max() == 0 && argument.stringValues().getLast().equalsIgnoreCase("false");
     }
@@ -127,12 +129,12 @@ public final class CliInvocation implements Callable<Integer> {
                 .collect(Collectors.joining());
     }
 
-    /** The fields of all parameters. */
+    /** Builds a request from all positional arguments and options. */
     public CliRequestBuilder request() {
         return request(true);
     }
 
-    /** The fields of the arguments, without the options. */
+    /** Builds a request from the positional arguments only. */
     public CliRequestBuilder argumentFields() {
         return request(false);
     }
@@ -145,7 +147,7 @@ public final class CliInvocation implements Callable<Integer> {
         return request;
     }
 
-    /** Adds the fields of the options, except those that the request has. */
+    /** Adds the options to a request without overwriting its existing fields. */
     public void addOptionsTo(CliRequestBuilder request) {
         arguments.keySet().stream().filter(CliParameter::isOption).forEach(option -> addTo(request, option));
     }
@@ -175,7 +177,7 @@ public final class CliInvocation implements Callable<Integer> {
     /** A client whose calls have the time limit of {@code --deadline}. */
     public SynapClient client() {
         Duration waiting = find(WAIT).orElse(Duration.ZERO);
-        return context.clientCache().to(servers(), tls(), login(), deadline().plus(waiting));
+        return context.clientCache().clientFor(servers(), tls(), credentials(), deadline().plus(waiting));
     }
 
     /** Sends a command with the fields of the parameters, and returns the result. */
@@ -185,13 +187,13 @@ public final class CliInvocation implements Callable<Integer> {
 
     /** As {@link #call(String)}, with these fields. */
     public Value call(String name, CliRequestBuilder request) {
-        return CliHttpClient.callIfAboutServer(this, name, request.scalars())
-                .orElseGet(() -> await(client().command(name, request.make())));
+        return CliHttpClient.callIfNodeLocal(this, name, request.scalars())
+                .orElseGet(() -> await(client().command(name, request.build())));
     }
 
     /** As {@link #call(String, CliRequestBuilder)}, for a slow command with another default time limit. */
     public Value callWithin(Duration defaultTime, String name, CliRequestBuilder request) {
-        return await(client().within(deadlineOr(defaultTime)).command(name, request.make()));
+        return await(client().within(deadlineOr(defaultTime)).command(name, request.build()));
     }
 
     public static <T> T await(CompletionStage<T> stage) {
@@ -203,8 +205,8 @@ public final class CliInvocation implements Callable<Integer> {
         return spec.root().commandLine();
     }
 
-    /** An error for parameters that cannot be used together. */
-    public ParameterException misused(String message) {
+    /** Creates a usage error, for example for conflicting options. */
+    public ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 }

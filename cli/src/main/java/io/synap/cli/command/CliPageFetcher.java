@@ -22,30 +22,30 @@ public final class CliPageFetcher {
     /** Prints up to {@code --limit} objects, and a note if there may be more. */
     public static int print(CliInvocation run, String command, TableColumns columns) {
         CliOutput output = run.output();
-        List<Value> found = new ArrayList<>();
-        boolean hasMore = forEach(run, command, run::request, found::add);
-        columns.print(output, found);
-        noteIf(hasMore, output);
+        List<Value> rows = new ArrayList<>();
+        boolean hasMore = forEach(run, command, run::request, rows::add);
+        columns.print(output, rows);
+        noteIfTruncated(hasMore, output);
         return ExitCodes.OK;
     }
 
     /** Emits up to {@code --limit} objects, and returns whether there may be more. */
     public static boolean forEach(
-            CliInvocation run, String command, Supplier<CliRequestBuilder> request, Consumer<Value> taker) {
+            CliInvocation run, String command, Supplier<CliRequestBuilder> request, Consumer<Value> consumer) {
         long limit = run.get(LIMIT);
-        long taken = 0;
+        long fetched = 0;
         Optional<String> cursor = Optional.empty();
         do {
-            long most = limit == 0 ? PAGE_MAX : Math.min(PAGE_MAX, limit - taken);
-            Value page = page(run, command, request.get().number("limit", most), cursor);
-            page.get("data").elements().forEach(taker);
-            taken += page.get("data").elements().size();
+            long pageSize = limit == 0 ? PAGE_MAX : Math.min(PAGE_MAX, limit - fetched);
+            Value page = page(run, command, request.get().number("limit", pageSize), cursor);
+            page.get("data").elements().forEach(consumer);
+            fetched += page.get("data").elements().size();
             cursor = page.get("metadata").get("cursor").textIfAny();
-        } while (cursor.isPresent() && (limit == 0 || taken < limit));
+        } while (cursor.isPresent() && (limit == 0 || fetched < limit));
         return cursor.isPresent();
     }
 
-    public static void noteIf(boolean hasMore, CliOutput output) {
+    public static void noteIfTruncated(boolean hasMore, CliOutput output) {
         if (hasMore) {
             output.note("there may be more; --limit 0 lists all");
         }

@@ -36,7 +36,7 @@ public record CliParameter<T>(
         return of(synopsis, CliParameterType.FLAG, field, description);
     }
 
-    /** {@code true} or {@code false}, both of which are sent. */
+    /** Creates an option that takes {@code true} or {@code false}. Both values are sent to the server. */
     public static CliParameter<Boolean> bool(String synopsis, String field, String description) {
         return of(synopsis, CliParameterType.BOOLEAN, field, description);
     }
@@ -74,12 +74,12 @@ public record CliParameter<T>(
         return of(synopsis, CliParameterType.SIZE, field, description);
     }
 
-    /** A length of time, which is sent in milliseconds. */
+    /** A duration, which is sent in milliseconds. */
     public static CliParameter<Duration> time(String synopsis, String field, String description) {
         return of(synopsis, CliParameterType.TIME, field, description);
     }
 
-    /** A point in time, which is sent in milliseconds since 1970. */
+    /** A timestamp, which is sent in epoch milliseconds. */
     public static CliParameter<Instant> instant(String synopsis, String field, String description) {
         return of(synopsis, CliParameterType.INSTANT, field, description);
     }
@@ -96,30 +96,33 @@ public record CliParameter<T>(
         return of(synopsis, CliParameterType.NUMBERS, field, description);
     }
 
-    /** {@code NAME=VALUE} any number of times, which is sent as an object. */
+    /** A repeatable {@code NAME=VALUE} parameter. The pairs are sent as one object. */
     public static CliParameter<Map<String, String>> pairs(String synopsis, String field, String description) {
         return of(synopsis, CliParameterType.PAIRS, field, description);
     }
 
-    /** {@code NAME=VALUE} any number of times, each of which is sent as a field. */
+    /** A repeatable {@code NAME=VALUE} parameter. Each pair is sent as a top-level request field. */
     public static CliParameter<Map<String, String>> fields(String synopsis, String field, String description) {
         return of(synopsis, CliParameterType.FIELDS, field, description);
     }
 
-    /** {@code PARTITION=OFFSET} any number of times. */
+    /** A repeatable {@code PARTITION=OFFSET} parameter. */
     public static CliParameter<Map<Integer, Long>> offsets(String synopsis, String field, String description) {
         return of(synopsis, CliParameterType.OFFSETS, field, description);
     }
 
-    /** One of some words, which is sent in lower case. Letter case, and dashes for underscores, make no difference. */
-    public static CliParameter<String> choice(String synopsis, String field, String description, String... words) {
-        return of(synopsis, CliParameterType.oneOf(words), field, description);
+    /**
+     * A value from a fixed set, which is sent in lower case. Matching is case-insensitive and treats dashes as
+     * underscores.
+     */
+    public static CliParameter<String> choice(String synopsis, String field, String description, String... allowedValues) {
+        return of(synopsis, CliParameterType.oneOf(allowedValues), field, description);
     }
 
-    /** Any of some words, with commas between them. */
+    /** A comma-separated list of values from a fixed set. */
     public static CliParameter<List<String>> choices(
-            String synopsis, String field, String description, String... words) {
-        return of(synopsis, CliParameterType.anyOf(words), field, description);
+            String synopsis, String field, String description, String... allowedValues) {
+        return of(synopsis, CliParameterType.anyOf(allowedValues), field, description);
     }
 
     /** A constant of an enum, which is not sent. */

@@ -25,7 +25,7 @@ final class CliParameterType<T> {
     static final CliParameterType<Long> SIGNED = of(CliRequestBuilder::number, Long.class);
     static final CliParameterType<String> DECIMAL = of(CliRequestBuilder::text, String.class);
     static final CliParameterType<Long> SIZE =
-            new CliParameterType<>(CliRequestBuilder::number, List.of(), CliParameterType::size, Long.class);
+            new CliParameterType<>(CliRequestBuilder::number, List.of(), CliParameterType::parseSize, Long.class);
     static final CliParameterType<Duration> TIME =
             of((request, field, value) -> request.number(field, value.toMillis()), Duration.class);
     static final CliParameterType<Instant> INSTANT =
@@ -50,15 +50,15 @@ final class CliParameterType<T> {
     final Encoder<T> encoder;
     /** The type, or the collection and the types of its elements. */
     private final Class<?>[] types;
-    /** The allowed values, if there are only a few. */
-    private final List<String> words;
+    /** The allowed values of a choice; empty for other types. */
+    private final List<String> allowedValues;
 
     private final @Nullable ITypeConverter<?> converter;
 
     private CliParameterType(
-            Encoder<T> encoder, List<String> words, @Nullable ITypeConverter<?> converter, Class<?>... types) {
+            Encoder<T> encoder, List<String> allowedValues, @Nullable ITypeConverter<?> converter, Class<?>... types) {
         this.encoder = encoder;
-        this.words = words;
+        this.allowedValues = allowedValues;
         this.converter = converter;
         this.types = types;
     }
@@ -71,25 +71,25 @@ final class CliParameterType<T> {
         return of((request, field, value) -> request.text(field, value.name()), type);
     }
 
-    static CliParameterType<String> oneOf(String... words) {
-        return new CliParameterType<>(CliRequestBuilder::text, List.of(words), text -> word(text, words), String.class);
+    static CliParameterType<String> oneOf(String... allowedValues) {
+        return new CliParameterType<>(CliRequestBuilder::text, List.of(allowedValues), text -> parseChoice(text, allowedValues), String.class);
     }
 
-    static CliParameterType<List<String>> anyOf(String... words) {
+    static CliParameterType<List<String>> anyOf(String... allowedValues) {
         return new CliParameterType<>(
-                CliRequestBuilder::texts, List.of(words), text -> word(text, words), List.class, String.class);
+                CliRequestBuilder::texts, List.of(allowedValues), text -> parseChoice(text, allowedValues), List.class, String.class);
     }
 
-    private static String word(String text, String... words) {
-        for (String word : words) {
+    private static String parseChoice(String text, String... allowedValues) {
+        for (String word : allowedValues) {
             if (word.replace('_', '-').equalsIgnoreCase(text.replace('_', '-'))) {
                 return word.toLowerCase(Locale.ROOT);
             }
         }
-        throw new TypeConversionException("'" + text + "' is not one of " + String.join(", ", words));
+        throw new TypeConversionException("'" + text + "' is not one of " + String.join(", ", allowedValues));
     }
 
-    static Long size(String text) {
+    static Long parseSize(String text) {
         return ByteSize.parse(text)
                 .orElseThrow(() -> new TypeConversionException(
                         "'" + text + "' is not a size; use for example 4096, 64KB or 10MB"));
@@ -119,14 +119,14 @@ final class CliParameterType<T> {
 
     /** The pattern that separates the values of one option; empty if it takes one value. */
     String separator() {
-        return types.length > 1 && !words.isEmpty() ? "," : "";
+        return types.length > 1 && !allowedValues.isEmpty() ? "," : "";
     }
 
-    /** The allowed values for the completion in shells; null if there are too many. */
+    /** Returns the shell completion candidates, or null if the type has no fixed set of values. */
     @Nullable
     List<String> candidates() {
-        return words.isEmpty()
+        return allowedValues.isEmpty()
                 ? null
-                : words.stream().map(word -> word.replace('_', '-')).toList();
+                : allowedValues.stream().map(word -> word.replace('_', '-')).toList();
     }
 }

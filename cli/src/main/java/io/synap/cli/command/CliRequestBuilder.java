@@ -45,7 +45,7 @@ public final class CliRequestBuilder {
         return add(name, request -> request.integers(name, values));
     }
 
-    /** An object of texts. */
+    /** Adds an object with string values. */
     public CliRequestBuilder texts(String name, Map<String, String> values) {
         return add(name, request -> request.textMap(name, values));
     }
@@ -54,10 +54,10 @@ public final class CliRequestBuilder {
         return add(
                 name,
                 request -> request.objects(
-                        name, values.stream().map(CliRequestBuilder::make).toList()));
+                        name, values.stream().map(CliRequestBuilder::build).toList()));
     }
 
-    /** The fields that are no bytes, lists or objects. */
+    /** Returns the text, number, flag and raw JSON fields; omits bytes, lists and nested objects. */
     Value scalars() {
         return new Value.Structure(scalars);
     }
@@ -66,7 +66,7 @@ public final class CliRequestBuilder {
     public CliRequestBuilder object(String name) {
         return objects.computeIfAbsent(name, _ -> {
             CliRequestBuilder object = new CliRequestBuilder();
-            add(name, request -> request.object(name, object.make()));
+            add(name, request -> request.object(name, object.build()));
             return object;
         });
     }
@@ -76,7 +76,7 @@ public final class CliRequestBuilder {
      *
      * @throws IllegalArgumentException if both have the same field
      */
-    public CliRequestBuilder and(CliRequestBuilder other) {
+    public CliRequestBuilder merge(CliRequestBuilder other) {
         other.fields.forEach((name, field) -> {
             if (fields.putIfAbsent(name, field) != null) {
                 throw new IllegalArgumentException("'" + name + "' is specified twice");
@@ -89,7 +89,7 @@ public final class CliRequestBuilder {
         return fields.containsKey(name);
     }
 
-    public Arguments make() {
+    public Arguments build() {
         Arguments request = Arguments.none();
         fields.values().forEach(field -> field.accept(request));
         return request;

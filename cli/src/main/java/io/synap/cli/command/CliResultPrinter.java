@@ -11,7 +11,9 @@ import java.util.function.Predicate;
 public interface CliResultPrinter {
     int print(CliInvocation run, Value result);
 
-    /** Prints the same, and returns {@link ExitCodes#NEGATIVE} unless a condition holds. */
+    /**
+     * Returns a printer with the same output, whose exit code is {@link ExitCodes#NEGATIVE} unless the condition holds.
+     */
     default CliResultPrinter okIf(Predicate<Value> condition) {
         return (run, result) -> {
             int exitCode = print(run, result);
@@ -47,7 +49,7 @@ public interface CliResultPrinter {
         };
     }
 
-    /** Prints a number for people, and the whole result as JSON. */
+    /** Prints one numeric field in table format, or the whole result in JSON format. */
     static CliResultPrinter number(String field) {
         return (run, result) -> {
             run.output().number(result, field);
@@ -55,7 +57,7 @@ public interface CliResultPrinter {
         };
     }
 
-    /** Prints a text for people, and the whole result as JSON. */
+    /** Prints a confirmation message in table format, or the whole result in JSON format. */
     static CliResultPrinter done(Function<Value, String> text) {
         return (run, result) -> {
             run.output().done(result, text.apply(result));

@@ -10,14 +10,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Flow;
 
-/** Prints the events of subscriptions, with options that end it. Stateless. */
+/**
+ * Prints the events of a subscription until it ends or the {@code --count} or {@code --for} limit is reached.
+ * Stateless.
+ */
 public final class CliSubscriptionPrinter {
     private static final CliParameter<Long> COUNT =
             CliParameter.number("-n, --count N", "", "Stop after N events.").withDefault(0L);
     private static final CliParameter<Duration> TIME =
             CliParameter.time("--for TIME", "", "Stop after a time such as 10s.");
 
-    public static final List<CliParameter<?>> ALL = List.of(COUNT, TIME);
+    public static final List<CliParameter<?>> STOP_OPTIONS = List.of(COUNT, TIME);
 
     private static final String OPENED = "opened";
 
@@ -33,32 +36,35 @@ public final class CliSubscriptionPrinter {
     public static int print(
             CliInvocation run, String command, CliRequestBuilder request, String note, EventFormat format) {
         CliOutput output = run.output();
-        return follow(run, run.client().events(command, request.make()), event -> {
+        return follow(run, run.client().events(command, request.build()), event -> {
             if (event.type().equals(OPENED)) {
                 noteOpened(output, event, note);
                 return false;
             }
-            output.described(valueOf(event), format.text(output.style(), event));
+            output.styledEvent(valueOf(event), format.text(output.style(), event));
             output.flush();
             return !event.type().equals("gap");
         });
     }
 
-    /** Prints the note for the first event of a subscription, and whether it starts later than it should. */
+    /**
+     * Prints the note for a subscription's {@code opened} event, and warns if the requested start is no longer
+     * retained.
+     */
     public static void noteOpened(CliOutput output, WireEvent opened, String note) {
         output.note(note);
         if (opened.get("recovered") instanceof Value.Flag(var recovered) && !recovered) {
-            output.note("earlier events are no longer kept");
+            output.note("earlier events are no longer retained");
         }
     }
 
-    /** Passes events to a handler until the options end it. */
+    /** Passes events to a handler until the {@code --count} or {@code --for} limit is reached. */
     public static <T> int follow(
-            CliInvocation run, Flow.Publisher<T> source, CliSubscriptionReader.ItemHandler<T> taker) {
-        return CliSubscriptionReader.run(source, run.get(COUNT), run.find(TIME), taker);
+            CliInvocation run, Flow.Publisher<T> source, CliSubscriptionReader.ItemHandler<T> handler) {
+        return CliSubscriptionReader.run(source, run.get(COUNT), run.find(TIME), handler);
     }
 
-    /** An event as one object. */
+    /** Converts an event to one object with its type, cursor and fields. */
     public static Value valueOf(WireEvent event) {
         Map<String, Value> members = new LinkedHashMap<>();
         members.put("type", new Value.Text(event.type()));

@@ -13,21 +13,21 @@ import org.jspecify.annotations.Nullable;
  * is interrupted. Thread-safe.
  */
 public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
-    /** Takes an item, and returns whether it counts. */
+    /** Handles an item, and returns whether it counts toward the item limit. */
     @FunctionalInterface
     public interface ItemHandler<T> {
-        boolean take(T item);
+        boolean handle(T item);
     }
 
-    private final ItemHandler<T> taker;
+    private final ItemHandler<T> handler;
     private final long count;
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch finished = new CountDownLatch(1);
     private volatile Flow.@Nullable Subscription subscription;
     private volatile @Nullable Throwable failure;
-    private long taken;
+    private long handledCount;
 
-    private CliSubscriptionReader(ItemHandler<T> taker, long count) {
-        this.taker = taker;
+    private CliSubscriptionReader(ItemHandler<T> handler, long count) {
+        this.handler = handler;
         this.count = count;
     }
 
@@ -37,8 +37,8 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
      * @param count the number of items to take; 0 for no limit
      * @param time the time limit, if there is one
      */
-    public static <T> int run(Flow.Publisher<T> source, long count, Optional<Duration> time, ItemHandler<T> taker) {
-        CliSubscriptionReader<T> subscriptionReader = new CliSubscriptionReader<>(taker, count);
+    public static <T> int run(Flow.Publisher<T> source, long count, Optional<Duration> time, ItemHandler<T> handler) {
+        CliSubscriptionReader<T> subscriptionReader = new CliSubscriptionReader<>(handler, count);
         source.subscribe(subscriptionReader);
         return subscriptionReader.await(time);
     }
@@ -46,9 +46,9 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
     private int await(Optional<Duration> time) {
         try {
             if (time.isPresent()) {
-                var _ = over.await(time.get().toMillis(), TimeUnit.MILLISECONDS);
+                var _ = finished.await(time.get().toMillis(), TimeUnit.MILLISECONDS);
             } else {
-                over.await();
+                finished.await();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -56,14 +56,14 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
         } finally {
             cancel();
         }
-        return outcome();
+        return exitCodeOrThrow();
     }
 
-    private int outcome() {
+    private int exitCodeOrThrow() {
         Throwable reason = failure;
         return switch (reason) {
             case null -> ExitCodes.OK;
-            case SynapClientException known -> throw known.again();
+            case SynapClientException clientError -> throw clientError.again();
             case RuntimeException other -> throw other;
             default -> throw new IllegalStateException(reason);
         };
@@ -79,7 +79,7 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
     @Override
     public void onSubscribe(Flow.Subscription opened) {
         subscription = opened;
-        if (over.getCount() == 0) {
+        if (finished.getCount() == 0) {
             opened.cancel();
         }
         opened.request(1);
@@ -88,8 +88,8 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
     @Override
     public void onNext(T item) {
         try {
-            if (taker.take(item)) {
-                taken++;
+            if (handler.handle(item)) {
+                handledCount++;
             }
         } catch (RuntimeException e) {
             failure = e;
@@ -97,7 +97,7 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
             return;
         }
         Flow.Subscription open = subscription;
-        if (count > 0 && taken >= count) {
+        if (count > 0 && handledCount >= count) {
             end();
         } else if (open != null) {
             open.request(1);
@@ -116,7 +116,7 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
     }
 
     private void end() {
-        over.countDown();
+        finished.countDown();
         cancel();
     }
 }

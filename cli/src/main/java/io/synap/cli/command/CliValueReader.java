@@ -16,7 +16,7 @@ public final class CliValueReader {
     static final int BYTES_MAX = 512 * 1024 * 1024;
 
     /** The file name for standard input and output. */
-    public static final String STANDARD = "-";
+    public static final String STDIO_NAME = "-";
 
     private CliValueReader() {}
 
@@ -28,14 +28,14 @@ public final class CliValueReader {
      */
     public static byte[] read(String argument, InputStream in) {
         try {
-            if (argument.equals(STANDARD)) {
-                return bounded(in, "standard input");
+            if (argument.equals(STDIO_NAME)) {
+                return readBounded(in, "standard input");
             }
             if (argument.startsWith("@@")) {
                 return argument.substring(1).getBytes(StandardCharsets.UTF_8);
             }
             if (argument.startsWith("@")) {
-                return file(argument.substring(1), in);
+                return readFile(argument.substring(1), in);
             }
             return argument.getBytes(StandardCharsets.UTF_8);
         } catch (IOException e) {
@@ -58,19 +58,19 @@ public final class CliValueReader {
         if (Files.isDirectory(file)) {
             throw new IllegalArgumentException("'" + file + "' is a directory");
         }
-        return file.toString().equals(STANDARD) ? in : Files.newInputStream(file);
+        return file.toString().equals(STDIO_NAME) ? in : Files.newInputStream(file);
     }
 
-    private static byte[] file(String name, InputStream in) throws IOException {
+    private static byte[] readFile(String name, InputStream in) throws IOException {
         try (InputStream content = open(FilePaths.of(name), in)) {
-            return bounded(content, "'" + name + "'");
+            return readBounded(content, "'" + name + "'");
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException(
                     "no such file: '" + name + "'; use @@ for a value that starts with @", e);
         }
     }
 
-    private static byte[] bounded(InputStream in, String source) throws IOException {
+    private static byte[] readBounded(InputStream in, String source) throws IOException {
         byte[] bytes = in.readNBytes(BYTES_MAX + 1);
         if (bytes.length > BYTES_MAX) {
             throw new IllegalArgumentException(source + " holds more than " + BYTES_MAX + " bytes");

@@ -8,7 +8,7 @@ import java.util.logging.SimpleFormatter;
 
 /** Prints the log of the Java client as notes, such as that a subscription has lost its connection. Thread-safe. */
 public final class ClientLogPrinter extends Handler {
-    /** Held, because a logger without a reference loses its handlers. */
+    /** A strong reference, because a garbage-collected logger loses its handlers. */
     private static final Logger CLIENT = Logger.getLogger("io.synap.client");
 
     private final PrintStream err;
@@ -17,7 +17,7 @@ public final class ClientLogPrinter extends Handler {
         this.err = err;
     }
 
-    /** Replaces Java's own output, once. */
+    /** Replaces the default java.util.logging output of the client. Idempotent. */
     public static synchronized void install() {
         if (CLIENT.getUseParentHandlers()) {
             CLIENT.setUseParentHandlers(false);
@@ -28,7 +28,8 @@ public final class ClientLogPrinter extends Handler {
     @Override
     public void publish(LogRecord line) {
         String text = new SimpleFormatter().formatMessage(line);
-        // The error of the command has these reasons. After a change of its rights, a client logs in again or fails.
+        // The command's own error reports these causes. After a permission change (4401), the client reauthenticates or
+        // fails.
         if (!text.startsWith("cannot connect") && !text.contains("closed by the server: 4401")) {
             err.println("note: " + text + (line.getThrown() == null ? "" : ": " + line.getThrown()));
         }

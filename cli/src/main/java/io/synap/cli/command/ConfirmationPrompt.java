@@ -28,7 +28,7 @@ public final class ConfirmationPrompt {
         try {
             context.err().write((question + " [y/N] ").getBytes(StandardCharsets.UTF_8));
             context.err().flush();
-            String answer = line(context.in()).strip();
+            String answer = readLine(context.in()).strip();
             return answer.equalsIgnoreCase("y") || answer.equalsIgnoreCase("yes");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -41,7 +41,7 @@ public final class ConfirmationPrompt {
     }
 
     /** Reads one line and nothing after it. */
-    static String line(InputStream in) throws IOException {
+    static String readLine(InputStream in) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int each = in.read(); each >= 0 && each != '\n'; each = in.read()) {
             line.write(each);

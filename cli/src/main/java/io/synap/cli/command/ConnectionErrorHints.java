@@ -9,26 +9,29 @@ import java.util.Map;
 final class ConnectionErrorHints {
     private static final String PORT_OR_TLS = "use the server's port for HTTP, and https://HOST:PORT if it has TLS";
 
-    /** By a part of the reason, because Java reports all of these with the same classes. */
-    private static final List<Map.Entry<String, String>> ADVICE = List.of(
-            Map.entry("PKIX path", "name the authority of the server's certificate with --cacert FILE"),
+    /**
+     * Hints keyed by a substring of the error message, because the JDK uses the same exception classes for these
+     * causes.
+     */
+    private static final List<Map.Entry<String, String>> HINTS = List.of(
+            Map.entry("PKIX path", "specify the CA of the server's certificate with --cacert FILE"),
             Map.entry("SSL message", "the server has no TLS on this port, so omit https://"),
             Map.entry("does not speak HTTP", PORT_OR_TLS),
             Map.entry("received no bytes", PORT_OR_TLS),
             Map.entry("without a close frame", PORT_OR_TLS),
-            Map.entry("handshake timed out", "a member of a cluster waits for a leader, see 'synap cluster status'"));
+            Map.entry("handshake timed out", "the cluster member may be waiting for a leader; see 'synap cluster status'"));
 
     private ConnectionErrorHints() {}
 
-    /** The failure with advice, if there is any. */
-    static SynapClientException added(SynapClientException failure) {
+    /** Returns the failure with a matching hint appended, or unchanged if no hint matches. */
+    static SynapClientException withHint(SynapClientException failure) {
         boolean isUnsent = failure.is(ClientFault.NOT_CONNECTED);
         // A server with TLS closes the connection when it reads a plain request.
         if (!isUnsent
                 && !(failure.is(ClientFault.CONNECTION_LOST) && failure.detail().contains("received no bytes"))) {
             return failure;
         }
-        return ADVICE.stream()
+        return HINTS.stream()
                 .filter(each -> failure.detail().contains(each.getKey()))
                 .findFirst()
                 .map(each -> SynapClientException.of(

@@ -41,13 +41,13 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
     private static final CliParameter<Long> LIMIT =
             CliParameter.number("-n, --limit N", "limit", "Maximum number to redrive.");
     private static final CliParameter<Boolean> NO_WAIT =
-            CliParameter.flag("--no-wait", "", "Start the redrive and do not wait for its end.");
+            CliParameter.flag("--no-wait", "", "Start the redrive without waiting for it to finish.");
 
-    /** An option of shared groups. */
+    /** This option applies to shared consumer groups only. */
     public static final CliParameter<Boolean> RESUME =
             CliParameter.flag("--resume", "resume", "Resume a halted redrive.");
 
-    public static boolean areFiltered(CliInvocation run) {
+    public static boolean hasFilter(CliInvocation run) {
         return FILTER.stream().anyMatch(run::has);
     }
 
@@ -71,42 +71,42 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
     }
 
     private int redriveNamed(CliInvocation run) {
-        if (areFiltered(run) || run.has(RATE) || run.has(LIMIT) || run.has(RESUME)) {
-            throw run.misused("use either arguments or options to select dead letters");
+        if (hasFilter(run) || run.has(RATE) || run.has(LIMIT) || run.has(RESUME)) {
+            throw run.usageError("use either arguments or options to select dead letters");
         }
-        return CliResultPrinter.batch("given another try").print(run, run.call(redriveCommand));
+        return CliResultPrinter.batch("redriven").print(run, run.call(redriveCommand));
     }
 
     private int redriveSelected(CliInvocation run) {
-        long all =
+        long deadLetterCount =
                 run.call(statsCommand, run.argumentFields()).get("dead_letters").integer();
         Value started = run.call(redriveCommand);
         if (run.has(NO_WAIT)) {
             return CliResultPrinter.result().print(run, started);
         }
-        Value atOnce = started.get("redriven_at_once");
-        if (!started.get("active").flag() && !atOnce.isNull()) {
+        Value redrivenImmediately = started.get("redriven_at_once");
+        if (!started.get("active").flag() && !redrivenImmediately.isNull()) {
             // The other fields may be about an earlier redrive.
             Value done = new CliResultBuilder()
-                    .value("redriven", atOnce)
+                    .value("redriven", redrivenImmediately)
                     .flag("halted", false)
-                    .make();
-            return CliResultPrinter.count("redriven", "given another try").print(run, done);
+                    .build();
+            return CliResultPrinter.count("redriven", "redriven").print(run, done);
         }
-        long total = areFiltered(run)
+        long total = hasFilter(run)
                 ? 0
-                : run.find(LIMIT).map(most -> Math.min(most, all)).orElse(all);
-        return follow(run, started, total);
+                : run.find(LIMIT).map(limit -> Math.min(limit, deadLetterCount)).orElse(deadLetterCount);
+        return awaitRedrive(run, started, total);
     }
 
     /** Shows the progress until the redrive ends. Returns REJECTED if it halted. */
-    private int follow(CliInvocation run, Value started, long total) {
+    private int awaitRedrive(CliInvocation run, Value started, long total) {
         CliOutput output = run.output();
         Value state = started;
         try (ProgressBar progress = output.progress("redrive", total)) {
             progress.advance(redriven(state));
             while (state.get("active").flag() && !state.get("halted").flag()) {
-                PollDelay.of(POLL_INTERVAL);
+                PollDelay.sleep(POLL_INTERVAL);
                 state = run.call(stateCommand, run.argumentFields());
                 progress.advance(redriven(state) - progress.done());
             }
@@ -115,7 +115,7 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
         if (!state.get("halted").flag()) {
             return ExitCodes.OK;
         }
-        output.note("halted: " + state.get("died_again").integer() + " of them died again");
+        output.note("halted: " + state.get("died_again").integer() + " of them were dead-lettered again");
         return ExitCodes.REJECTED;
     }
 

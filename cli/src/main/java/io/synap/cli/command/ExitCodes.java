@@ -3,16 +3,16 @@ package io.synap.cli.command;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 
-/** The exit codes of commands to a server. Stateless. */
+/** The exit codes of the client commands. Stateless. */
 public final class ExitCodes {
     public static final int OK = 0;
-    /** Not found, or the answer is no. */
+    /** The item was not found, or the result is negative. */
     public static final int NEGATIVE = 1;
     /** Wrong command line or invalid request. */
     public static final int USAGE = 2;
-    /** The state of the server does not allow it. */
+    /** The server rejected the request because of its current state. */
     public static final int REJECTED = 3;
-    /** No server was reached, or it is at a limit; nothing happened. */
+    /** No server was reachable, or the server is at a resource limit. The request had no effect. */
     public static final int UNAVAILABLE = 4;
     /** The result is unknown. */
     public static final int INDETERMINATE = 5;

@@ -13,11 +13,11 @@ public final class ExitCodesCommand {
     static {
         MEANINGS.put("0", "Successful.");
         MEANINGS.put(
-                "1", "Not found, or the answer is no: a missing key, a condition that was not met, no subscriber.");
+                "1", "Not found, or a negative result: a missing key, a condition that was not met, no subscriber.");
         MEANINGS.put("2", "Wrong command line or invalid request.");
-        MEANINGS.put("3", "The state of the server does not allow it: a lost lease, a wrong type, a name that exists.");
-        MEANINGS.put("4", "No server was reached, or it is at a limit; nothing happened.");
-        MEANINGS.put("5", "Unknown result: the connection was lost, or no answer came in time.");
+        MEANINGS.put("3", "Rejected because of the server's state: a lost lease, a wrong type, a duplicate name.");
+        MEANINGS.put("4", "Server unreachable or at a resource limit; the request had no effect.");
+        MEANINGS.put("5", "Unknown result: the connection was lost, or the request timed out.");
         MEANINGS.put("6", "The server or this program failed.");
         MEANINGS.put("130", "Interrupted (Ctrl-C).");
     }
@@ -25,7 +25,7 @@ public final class ExitCodesCommand {
     private ExitCodesCommand() {}
 
     public static CliCommand command() {
-        return new CliCommand("exit-codes", "List the exit codes of commands to a server.")
+        return new CliCommand("exit-codes", "List the exit codes of the client commands.")
                 .usage(help -> help.exitCodeListHeading("%nExit codes:%n").exitCodeList(MEANINGS))
                 .runs(ExitCodesCommand::run);
     }
@@ -35,7 +35,7 @@ public final class ExitCodesCommand {
                 .map(each -> new CliResultBuilder()
                         .number("code", Long.parseLong(each.getKey()))
                         .text("meaning", each.getValue())
-                        .make())
+                        .build())
                 .toList();
         run.output().rows(List.of("code", "meaning"), rows);
         return ExitCodes.OK;

@@ -16,24 +16,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The options that every command to a server takes. Stateless. */
+/** The options that all client commands accept. Stateless. */
 final class GlobalCliOptions {
     private static final String SERVER_DEFAULT = "127.0.0.1:15500";
 
     private static final CliParameter<List<String>> SERVERS = CliParameter.texts(
             "--server HOST:PORT",
             "",
-            "Server; if repeated, the first that answers. Default: $SYNAP_SERVER, then " + SERVER_DEFAULT + ".");
-    private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
+            "Server address; if repeated, the first reachable one is used. Default: $SYNAP_SERVER, then " + SERVER_DEFAULT + ".");
+    private static final CliParameter<Path> CA_CERTIFICATES = CliParameter.file(
             "--cacert FILE",
             "",
-            "CA certificates that sign the server's certificate; default: $SYNAP_CACERT, then Java's.");
+            "CA certificates that sign the server's certificate; default: $SYNAP_CACERT, then the JVM trust store.");
     private static final CliParameter<Path> CERTIFICATE = CliParameter.file(
-            "--cert FILE", "", "Client certificate, for servers that ask for one; default: $SYNAP_CERT.");
+            "--cert FILE", "", "Client certificate for mutual TLS; default: $SYNAP_CERT.");
     private static final CliParameter<Path> KEY = CliParameter.file(
             "--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
     private static final CliParameter<String> USER = CliParameter.text(
-            "--user NAME", "", "User; the password is in $SYNAP_PASSWORD, or asked for. Default: $SYNAP_USER.");
+            "--user NAME", "", "User name; prompts for the password unless $SYNAP_PASSWORD is set. Default: $SYNAP_USER.");
     private static final CliParameter<Path> KEY_FILE =
             CliParameter.file("--key-file FILE", "", "File with an API key or a token; default: $SYNAP_KEY.");
     private static final CliParameter<OutputFormat> FORMAT = CliParameter.constant(
@@ -48,7 +48,7 @@ final class GlobalCliOptions {
     static final CliParameter<Boolean> HELP = CliParameter.flag("-h, --help", "", "Show this help.");
 
     static final List<CliParameter<?>> ALL =
-            List.of(SERVERS, USER, KEY_FILE, AUTHORITIES, CERTIFICATE, KEY, FORMAT, DEADLINE, COLOR, QUIET, HELP);
+            List.of(SERVERS, USER, KEY_FILE, CA_CERTIFICATES, CERTIFICATE, KEY, FORMAT, DEADLINE, COLOR, QUIET, HELP);
 
     private GlobalCliOptions() {}
 
@@ -67,15 +67,15 @@ final class GlobalCliOptions {
             throw new IllegalArgumentException("'--cert' and '--cert-key' must be used together");
         }
         return new TlsFiles(
-                file(run, AUTHORITIES, "SYNAP_CACERT"),
-                certificate.flatMap(file -> key.map(own -> new TlsFiles.Identity(file, own))));
+                file(run, CA_CERTIFICATES, "SYNAP_CACERT"),
+                certificate.flatMap(file -> key.map(privateKey -> new TlsFiles.Identity(file, privateKey))));
     }
 
-    static CliCredentials login(CliInvocation run) {
+    static CliCredentials credentials(CliInvocation run) {
         Map<String, String> environment = run.context().environment();
         Optional<Path> file = run.find(KEY_FILE);
         if (file.isPresent()) {
-            return new CliCredentials("", key(file.get()));
+            return new CliCredentials("", readKey(file.get()));
         }
         CliCredentials configured = CliCredentials.of(environment);
         String user = run.find(USER).orElse(configured.user());
@@ -87,7 +87,7 @@ final class GlobalCliOptions {
                 user, password.isEmpty() ? run.context().clientCache().password(user, run.context()) : password);
     }
 
-    private static String key(Path file) {
+    private static String readKey(Path file) {
         try {
             return TextEncoding.readSecret(file).strip();
         } catch (CharConversionException e) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** Prints the help of a command, such as {@code help kv get}. Confined to one run. */
 @Command(name = "help", description = "Show the help of a command, such as: help kv get.")
 public final class HelpCommand implements Callable<Integer> {
-    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Words of the command.")
+    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Command and subcommand names.")
     private List<String> words = new ArrayList<>();
 
     @Spec

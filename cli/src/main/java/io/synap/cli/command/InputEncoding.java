@@ -29,7 +29,7 @@ public record InputEncoding(Optional<String> name) {
         return name.isPresent() && name.get().equalsIgnoreCase(BINARY);
     }
 
-    /** Empty if the encoding is detected from the first bytes. */
+    /** Returns the explicit charset; empty if the input is binary or its encoding is detected from the first bytes. */
     Optional<Charset> charset() {
         try {
             return isBinary()

@@ -19,7 +19,7 @@ public final class InputLineReader {
     private final boolean isText;
     private TextEncoding encoding;
     private byte[] lineEnd;
-    private long number;
+    private long lineNumber;
 
     public InputLineReader(InputStream in, InputEncoding configured) {
         this.in = new BufferedInputStream(in, 64 * 1024);
@@ -46,7 +46,7 @@ public final class InputLineReader {
     public Optional<byte[]> nextOrBlank() {
         try {
             byte[] line = read();
-            return line.length == 0 ? Optional.empty() : Optional.of(strip(isText ? text(line) : line));
+            return line.length == 0 ? Optional.empty() : Optional.of(strip(isText ? toUtf8(line) : line));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -55,11 +55,11 @@ public final class InputLineReader {
     /** The next line with its line end, if it has one; empty at the end of the input. */
     private byte[] read() throws IOException {
         Line line = new Line();
-        number++;
+        lineNumber++;
         int octet = in.read();
         while (octet >= 0) {
             line.write(octet);
-            if (number == 1 && line.size() <= TextEncoding.START_BYTES && !isEncodingKnown) {
+            if (lineNumber == 1 && line.size() <= TextEncoding.START_BYTES && !isEncodingKnown) {
                 encoding = TextEncoding.of(line.toByteArray());
                 lineEnd = "\n".getBytes(encoding.charset());
             }
@@ -67,7 +67,7 @@ public final class InputLineReader {
                 break;
             }
             if (line.size() > LINE_BYTES_MAX) {
-                throw new IllegalArgumentException("line " + number + " holds more than " + LINE_BYTES_MAX + " bytes");
+                throw new IllegalArgumentException("line " + lineNumber + " holds more than " + LINE_BYTES_MAX + " bytes");
             }
             octet = in.read();
         }
@@ -90,19 +90,19 @@ public final class InputLineReader {
 
         byte[] toByteArray() { return Arrays.copyOf(bytes, count); }
 
-        /** Compares at multiples of the length only, because characters start there. */
+        /** Matches only at multiples of the terminator's length, which are the code unit boundaries. */
         boolean endsWith(byte[] end) {
             return count % end.length == 0 && Arrays.equals(bytes, count - end.length, count, end, 0, end.length);
         }
     }
 
-    private byte[] text(byte[] line) {
+    private byte[] toUtf8(byte[] line) {
         try {
             String text = encoding.decode(line);
             return text.getBytes(StandardCharsets.UTF_8);
         } catch (NotTextException e) {
             throw new IllegalArgumentException(
-                    "line " + number + ": " + e.getMessage()
+                    "line " + lineNumber + ": " + e.getMessage()
                             + "; set the encoding of the input, such as --encoding windows-1252",
                     e);
         }
@@ -126,8 +126,8 @@ public final class InputLineReader {
     }
 
     /** The number of the last line, starting with 1. */
-    public long number() {
-        return number;
+    public long lineNumber() {
+        return lineNumber;
     }
 
     /** Whether input is available without waiting. */

@@ -24,12 +24,12 @@ public final class JsonToRequestConverter {
     private JsonToRequestConverter() {}
 
     /**
-     * Returns the members of an object.
+     * Converts the members of a JSON object to request fields.
      *
-     * @param source the source of the document for error messages, such as "line 3"
+     * @param source the origin of the document for error messages, such as "line 3"
      * @throws IllegalArgumentException if the document is not a JSON object
      */
-    public static CliRequestBuilder members(byte[] document, String source) {
+    public static CliRequestBuilder toRequest(byte[] document, String source) {
         JsonNode node;
         try {
             node = MAPPER.readTree(TextEncoding.read(document));
@@ -55,7 +55,7 @@ public final class JsonToRequestConverter {
     }
 
     /** Whether a text is one valid JSON document. */
-    public static boolean isDocument(String text) {
+    public static boolean isValidJson(String text) {
         try {
             return !MAPPER.readTree(text).isMissingNode();
         } catch (IOException e) {

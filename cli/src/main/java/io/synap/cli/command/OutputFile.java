@@ -56,7 +56,10 @@ public final class OutputFile {
         T writeTo(OutputStream out) throws IOException;
     }
 
-    /** Reads and writes an empty temporary file in that folder, and leaves the channel open. */
+    /**
+     * Writes the content to an empty temporary file in {@code folder}. It may also read the channel, and must leave it
+     * open.
+     */
     @FunctionalInterface
     public interface SeekableContent<T> {
         T writeTo(FileChannel channel, Path folder) throws IOException;
@@ -64,7 +67,7 @@ public final class OutputFile {
 
     @FunctionalInterface
     private interface Replacement {
-        void replace(Path part, Path file) throws IOException;
+        void replace(Path tempFile, Path file) throws IOException;
     }
 
     private static final Path DESCRIPTORS = Path.of("/dev/fd");
@@ -73,12 +76,12 @@ public final class OutputFile {
     private OutputFile() {}
 
     /** Whether the path names a file descriptor of this process, as {@code /dev/stdout} does. */
-    public static boolean isDescriptor(Path given) throws IOException {
-        return descriptor(given).isPresent();
+    public static boolean isDescriptor(Path requestedPath) throws IOException {
+        return descriptor(requestedPath).isPresent();
     }
 
-    private static Optional<Path> descriptor(Path given) throws IOException {
-        Path path = given.toAbsolutePath();
+    private static Optional<Path> descriptor(Path requestedPath) throws IOException {
+        Path path = requestedPath.toAbsolutePath();
         for (int links = 0; links < LINKS_MAX && Files.isDirectory(DESCRIPTORS) && Files.exists(path); links++) {
             Path folder = path.getParent();
             if (folder != null && Files.isSameFile(folder, DESCRIPTORS)) {
@@ -93,25 +96,26 @@ public final class OutputFile {
     }
 
     /**
-     * Returns the result of the content. The file keeps its owner, group and permissions; other hard links keep the previous content. A
-     * pipe, a device and a file in a read-only directory are written in place. A file descriptor is appended to.
+     * Writes the file and returns the result of {@code content}. The file keeps its owner, group and permissions; other
+     * hard links keep the previous content. Pipes, devices and files in read-only directories are written in place. A
+     * file descriptor is appended to.
      */
-    public static <T> T write(Path given, Access access, Content<T> content) throws IOException {
-        Optional<Path> descriptor = descriptor(given);
+    public static <T> T write(Path requestedPath, Access access, Content<T> content) throws IOException {
+        Optional<Path> descriptor = descriptor(requestedPath);
         if (descriptor.isPresent()) {
             return append(descriptor.get(), content);
         }
-        boolean isFile = Files.isRegularFile(given);
-        if (!isFile && Files.exists(given, LinkOption.NOFOLLOW_LINKS)) {
-            return writeInPlace(given, access, content);
+        boolean isFile = Files.isRegularFile(requestedPath);
+        if (!isFile && Files.exists(requestedPath, LinkOption.NOFOLLOW_LINKS)) {
+            return writeInPlace(requestedPath, access, content);
         }
-        Path file = resolve(given);
+        Path file = resolve(requestedPath);
         Path folder = Objects.requireNonNull(file.getParent());
         if (!Files.isDirectory(folder)) {
             throw new NoSuchFileException(folder.toString());
         }
         if (!Files.isWritable(folder) || (isFile && !Files.isWritable(file))) {
-            return writeInPlace(given, access, content);
+            return writeInPlace(requestedPath, access, content);
         }
         SeekableContent<T> buffered = (channel, _) -> {
             OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
@@ -119,52 +123,53 @@ public final class OutputFile {
             out.flush();
             return result;
         };
-        return replace(file, isFile ? Access.OWNER : access, buffered, (part, target) -> move(part, target, access));
+        return replace(file, isFile ? Access.OWNER : access, buffered, (tempFile, target) -> move(tempFile, target, access));
     }
 
     /**
-     * Returns the result of the content. The file is replaced atomically and durably, by one that only its owner can read.
+     * Replaces the file atomically and durably, with owner-only permissions, and returns the result of {@code content}.
      *
-     * @throws IllegalArgumentException if it could only be written in place
+     * @throws IllegalArgumentException if the file could only be written in place
      */
-    public static <T> T writeDurably(Path given, SeekableContent<T> content) throws IOException {
-        Path file = resolve(given);
+    public static <T> T writeDurably(Path requestedPath, SeekableContent<T> content) throws IOException {
+        Path file = resolve(requestedPath);
         Path folder = file.resolveSibling(".");
-        if (given.toString().equals("-")
-                || isDescriptor(given)
+        if (requestedPath.toString().equals("-")
+                || isDescriptor(requestedPath)
                 || (Files.exists(file) && !Files.isRegularFile(file))
                 || !Files.isDirectory(folder)
                 || !Files.isWritable(folder)) {
-            throw new IllegalArgumentException("'" + given + "' is not a file in a writable directory");
+            throw new IllegalArgumentException("'" + requestedPath + "' is not a file in a writable directory");
         }
         return replace(file, Access.OWNER, content, DurableRename::replace);
     }
 
-    private static Path resolve(Path given) throws IOException {
-        return Files.isRegularFile(given) ? given.toRealPath() : given.toAbsolutePath();
+    private static Path resolve(Path requestedPath) throws IOException {
+        return Files.isRegularFile(requestedPath) ? requestedPath.toRealPath() : requestedPath.toAbsolutePath();
     }
 
     private static <T> T replace(Path file, Access access, SeekableContent<T> content, Replacement replacement)
             throws IOException {
         Path folder = Objects.requireNonNull(file.getParent());
-        Path part = Files.createTempFile(folder, ".synap-", ".part", access.attributes(file));
-        part.toFile().deleteOnExit();
+        Path tempFile = Files.createTempFile(folder, ".synap-", ".part", access.attributes(file));
+        tempFile.toFile().deleteOnExit();
         try {
             T result;
-            try (FileChannel channel = FileChannel.open(part, READ, WRITE)) {
+            try (FileChannel channel = FileChannel.open(tempFile, READ, WRITE)) {
                 result = content.writeTo(channel, folder);
                 channel.force(true);
             }
-            replacement.replace(part, file);
+            replacement.replace(tempFile, file);
             return result;
         } finally {
-            Files.deleteIfExists(part);
+            Files.deleteIfExists(tempFile);
         }
     }
 
     private static <T> T append(Path descriptor, Content<T> content) throws IOException {
         if (descriptor.endsWith("1")) {
-            // If it were opened again, the shell's next write would start at the earlier offset.
+            // Reopening standard output would create a separate file offset, so the shell's next write would overwrite
+            // this output.
             return content.writeTo(new FileOutputStream(FileDescriptor.out));
         }
         try (OutputStream out = Files.newOutputStream(descriptor, APPEND)) {
@@ -179,38 +184,38 @@ public final class OutputFile {
         }
     }
 
-    private static void move(Path part, Path file, Access access) throws IOException {
+    private static void move(Path tempFile, Path file, Access access) throws IOException {
         try {
             if (Files.exists(file)) {
-                copyAttributes(file, part);
+                copyAttributes(file, tempFile);
             }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (FileSystemException e) {
             if (!Files.isRegularFile(file)) {
                 throw e;
             }
             // A bind mount, or another user's file, can be written but not replaced.
-            var _ = writeInPlace(file, access, out -> Files.copy(part, out));
+            var _ = writeInPlace(file, access, out -> Files.copy(tempFile, out));
         }
     }
 
-    private static void copyAttributes(Path file, Path part) throws IOException {
+    private static void copyAttributes(Path file, Path tempFile) throws IOException {
         PosixFileAttributeView view =
-                Files.getFileAttributeView(part, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+                Files.getFileAttributeView(tempFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         if (view == null) {
             return;
         }
-        PosixFileAttributes wanted = Files.readAttributes(file, PosixFileAttributes.class);
-        PosixFileAttributes present = view.readAttributes();
-        // Some file systems refuse each of these calls, also if it changes nothing.
-        if (!present.group().equals(wanted.group())) {
-            view.setGroup(wanted.group());
+        PosixFileAttributes original = Files.readAttributes(file, PosixFileAttributes.class);
+        PosixFileAttributes current = view.readAttributes();
+        // Some file systems reject these calls even if they would change nothing.
+        if (!current.group().equals(original.group())) {
+            view.setGroup(original.group());
         }
-        if (!present.permissions().equals(wanted.permissions())) {
-            view.setPermissions(wanted.permissions());
+        if (!current.permissions().equals(original.permissions())) {
+            view.setPermissions(original.permissions());
         }
-        if (!present.owner().equals(wanted.owner())) {
-            view.setOwner(wanted.owner());
+        if (!current.owner().equals(original.owner())) {
+            view.setOwner(original.owner());
         }
     }
 }

@@ -4,7 +4,7 @@ import java.io.Console;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Reads passwords: from the terminal without showing them, or else from standard input. Stateless. */
+/** Reads passwords from the terminal without echo, or otherwise from standard input. Stateless. */
 public final class PasswordPrompt {
     private PasswordPrompt() {}
 
@@ -29,11 +29,11 @@ public final class PasswordPrompt {
             return typed == null ? "" : new String(typed);
         }
         try {
-            String line = ConfirmationPrompt.line(context.in());
+            String line = ConfirmationPrompt.readLine(context.in());
             if (line.indexOf(0) >= 0) {
                 throw new IllegalArgumentException("the password is not UTF-8");
             }
-            // Nobody could type the byte-order mark of a file at the next login.
+            // Strips a byte order mark, which the user could not type at the next login.
             return line.replaceFirst("^\\x{feff}", "").stripTrailing();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

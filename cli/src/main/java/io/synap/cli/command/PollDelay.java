@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 public final class PollDelay {
     private PollDelay() {}
 
-    /** @throws SynapClientException if the thread is interrupted */
-    public static void of(Duration time) {
+    /** Sleeps for the specified time. @throws SynapClientException if the thread is interrupted */
+    public static void sleep(Duration time) {
         try {
             var _ = new CountDownLatch(1).await(time.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {

@@ -25,17 +25,17 @@ public record ServerAddress(boolean secure, String host, int port) {
 
     /** As {@link #parse(String)}, with another default port. */
     public static ServerAddress parse(String text, int portDefault) {
-        String wrong = "'" + text + "' is not a server address; use host:port";
+        String errorMessage = "'" + text + "' is not a server address; use host:port";
         URI uri;
         try {
             uri = new URI(text.contains("://") ? text : "http://" + text);
         } catch (URISyntaxException e) {
-            throw new IllegalArgumentException(wrong, e);
+            throw new IllegalArgumentException(errorMessage, e);
         }
         String host = uri.getHost();
-        // Java would take a port without a host, such as 15500, for an IP address.
+        // Java would interpret a bare port, such as 15500, as an IP address.
         if (host == null || uri.getPort() > PORT_MAX || host.matches("[0-9]{2,5}")) {
-            throw new IllegalArgumentException(wrong);
+            throw new IllegalArgumentException(errorMessage);
         }
         String scheme = uri.getScheme().toLowerCase(Locale.ROOT);
         return new ServerAddress(
@@ -44,7 +44,10 @@ public record ServerAddress(boolean secure, String host, int port) {
                 uri.getPort() < 0 ? portDefault : uri.getPort());
     }
 
-    /** The first server that accepts connections. So a missing server is reported at once, not after the deadline. */
+    /**
+     * Returns the first server that accepts TCP connections. This probe reports an unreachable server immediately
+     * instead of after the deadline.
+     */
     public static ServerAddress firstListening(List<String> servers) {
         StringBuilder reasons = new StringBuilder();
         for (String server : servers) {

@@ -14,16 +14,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Publishes the lines of standard input, several in one request and several requests at a time. Immutable.
+ * Publishes the lines of standard input in pipelined batches. Immutable.
  *
- * @param isJson whether a line is a JSON object with the fields of the API, or only the content
- * @param size the number of lines in one request
+ * @param isJson whether a line is a JSON object with API fields, rather than just the payload
+ * @param size the maximum number of lines per request
  */
 public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encoding) {
     private static final CliParameter<Boolean> BATCH = CliParameter.flag(
             "--batch", "", "Read standard input: one JSON object per line, with the fields of the API.");
     private static final CliParameter<Boolean> LINES =
-            CliParameter.flag("--lines", "", "Read standard input: each line that is not blank is published as it is.");
+            CliParameter.flag("--lines", "", "Read standard input: each non-blank line is published unchanged.");
     private static final CliParameter<Long> SIZE = CliParameter.number(
                     "--batch-size N", "", "Number of lines per call; default: 500.")
             .withDefault(500L);
@@ -52,8 +52,8 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
                         run::addOptionsTo,
                         lines -> client.command(
                                 command,
-                                run.argumentFields().objects(list, lines).make()));
-        run.output().done(new CliResultBuilder().number("published", published).make(), published + " " + noun);
+                                run.argumentFields().objects(list, lines).build()));
+        run.output().done(new CliResultBuilder().number("published", published).build(), published + " " + noun);
         return ExitCodes.OK;
     }
 
@@ -79,14 +79,14 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
             List<CliRequestBuilder> lines = new ArrayList<>();
             Optional<byte[]> line = input.next();
             while (line.isPresent()) {
-                lines.add(read(line.get(), input.number(), content));
+                lines.add(parseLine(line.get(), input.lineNumber(), content));
                 defaults.accept(lines.getLast());
-                boolean isPausing = !input.isReady();
-                if (lines.size() == size || isPausing) {
+                boolean isInputIdle = !input.isReady();
+                if (lines.size() == size || isInputIdle) {
                     flightLimiter.add(sender.apply(lines), lines.size());
                     lines = new ArrayList<>();
                 }
-                if (isPausing) {
+                if (isInputIdle) {
                     flightLimiter.finish();
                 }
                 line = input.next();
@@ -99,9 +99,9 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
         }
     }
 
-    private CliRequestBuilder read(byte[] line, long number, String content) {
+    private CliRequestBuilder parseLine(byte[] line, long number, String content) {
         return isJson
-                ? JsonToRequestConverter.members(line, "line " + number)
+                ? JsonToRequestConverter.toRequest(line, "line " + number)
                 : new CliRequestBuilder().bytes(content, line);
     }
 }

@@ -8,14 +8,17 @@ import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /**
- * Which of the standard streams are a terminal, and how wide it is. Immutable.
+ * Describes which standard streams are attached to a terminal, and the terminal's width. Immutable.
  *
  * @param columns returns the current width; 0 if it is unknown
  */
 public record TerminalInfo(boolean in, boolean out, boolean err, IntSupplier columns) {
     public static final TerminalInfo NONE = new TerminalInfo(false, false, false, () -> 0);
 
-    /** Reads what the launcher detected: {@code SYNAP_TTY} names the streams, {@code COLUMNS} is the width. */
+    /**
+     * Reads the variables that the launcher script sets: {@code SYNAP_TTY} lists the streams, and {@code COLUMNS} is
+     * the width.
+     */
     static TerminalInfo of(Map<String, String> environment) {
         String streams = environment.get("SYNAP_TTY");
         if (streams == null) {

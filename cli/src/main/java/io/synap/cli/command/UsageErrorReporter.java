@@ -20,74 +20,74 @@ final class UsageErrorReporter {
 
     private UsageErrorReporter() {}
 
-    static int report(ParameterException wrong, CliErrorReporter errorReporter) {
-        CommandLine line = wrong.getCommandLine();
-        String message = message(wrong);
-        List<String> suggestions = suggestions(wrong);
+    static int report(ParameterException error, CliErrorReporter errorReporter) {
+        CommandLine line = error.getCommandLine();
+        String message = message(error);
+        List<String> suggestions = suggestions(error);
         String hint = suggestions.isEmpty()
-                ? CliErrorReporter.helpOf(line)
-                : "did you mean " + String.join(" or ", suggestions) + "? " + CliErrorReporter.helpOf(line);
+                ? CliErrorReporter.helpHint(line)
+                : "did you mean " + String.join(" or ", suggestions) + "? " + CliErrorReporter.helpHint(line);
         return errorReporter.print(line.getErr(), "USAGE " + message, hint, ExitCodes.USAGE);
     }
 
-    private static String message(ParameterException wrong) {
-        String name = wrong.getCommandLine().getCommandSpec().qualifiedName();
-        if (wrong instanceof UnmatchedArgumentException unmatched) {
+    private static String message(ParameterException error) {
+        String name = error.getCommandLine().getCommandSpec().qualifiedName();
+        if (error instanceof UnmatchedArgumentException unmatched) {
             String first = unmatched.getUnmatched().getFirst();
-            if (isOptionOfCommands(first)
-                    && !wrong.getCommandLine().getSubcommands().isEmpty()) {
+            if (isGlobalOption(first)
+                    && !error.getCommandLine().getSubcommands().isEmpty()) {
                 return "'" + first + "' must follow the command, as in 'synap kv get KEY --server HOST:PORT'";
             }
             if (first.startsWith("-")) {
                 return "'" + name + "' has no option '" + first + "'";
             }
-            return wrong.getCommandLine().getSubcommands().isEmpty()
+            return error.getCommandLine().getSubcommands().isEmpty()
                     ? "'" + name + "' does not take '" + first + "'"
                     : "'" + name + "' has no command '" + first + "'";
         }
-        ArgSpec argument = wrong.getArgSpec();
-        if (argument != null && wrong.getValue() != null && !allowed(argument).isEmpty()) {
+        ArgSpec argument = error.getArgSpec();
+        if (argument != null && error.getValue() != null && !allowedValues(argument).isEmpty()) {
             String label = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
-            return "'" + wrong.getValue() + "' is not a value of " + label + "; use one of "
-                    + String.join(", ", allowed(argument));
+            return "'" + error.getValue() + "' is not a value of " + label + "; use one of "
+                    + String.join(", ", allowedValues(argument));
         }
-        String message = wrong.getMessage();
+        String message = error.getMessage();
         return message == null
-                ? wrong.toString()
+                ? error.toString()
                 : message.replaceFirst("^Error: ", "").replace("\n", " ");
     }
 
-    private static boolean isOptionOfCommands(String word) {
+    private static boolean isGlobalOption(String word) {
         return word.matches("(-[oq]|--(server|user|key-file|cacert|cert|cert-key|output|deadline|color|quiet))(=.*)?");
     }
 
-    private static List<String> suggestions(ParameterException wrong) {
-        CommandLine line = wrong.getCommandLine();
-        if (wrong instanceof UnmatchedArgumentException unmatched) {
+    private static List<String> suggestions(ParameterException error) {
+        CommandLine line = error.getCommandLine();
+        if (error instanceof UnmatchedArgumentException unmatched) {
             String first = unmatched.getUnmatched().getFirst();
             if (first.startsWith("-")) {
                 return SpellingSuggester.suggest(
                         first.replaceFirst("=.*", ""),
                         line.getCommandSpec().optionsMap().keySet());
             }
-            List<String> elsewhere = Stream.concat(
+            List<String> exactMatches = Stream.concat(
                             Stream.ofNullable(SYNONYMS.get(first)).filter(line.getSubcommands()::containsKey),
-                            inGroups(line, first).stream())
+                            findInGroups(line, first).stream())
                     .toList();
-            return elsewhere.isEmpty()
+            return exactMatches.isEmpty()
                     ? SpellingSuggester.suggest(first, line.getSubcommands().keySet())
-                    : elsewhere;
+                    : exactMatches;
         }
-        ArgSpec argument = wrong.getArgSpec();
+        ArgSpec argument = error.getArgSpec();
         return argument != null
-                        && wrong.getValue() != null
-                        && !allowed(argument).isEmpty()
-                ? SpellingSuggester.suggest(wrong.getValue(), allowed(argument))
+                        && error.getValue() != null
+                        && !allowedValues(argument).isEmpty()
+                ? SpellingSuggester.suggest(error.getValue(), allowedValues(argument))
                 : List.of();
     }
 
-    /** Groups that have such a command: {@code kv mget} for {@code mget}. */
-    private static List<String> inGroups(CommandLine line, String word) {
+    /** Finds the subcommands with this name in all groups, such as {@code kv mget} for {@code mget}. */
+    private static List<String> findInGroups(CommandLine line, String word) {
         return line.getSubcommands().entrySet().stream()
                 .filter(group -> group.getValue().getSubcommands().containsKey(word))
                 .map(group -> group.getKey() + " " + word)
@@ -95,8 +95,8 @@ final class UsageErrorReporter {
                 .toList();
     }
 
-    /** The values that an option or argument allows; empty if there are too many to list. */
-    private static List<String> allowed(ArgSpec argument) {
+    /** Returns the allowed values of an option or argument; empty if it has no fixed set of values. */
+    private static List<String> allowedValues(ArgSpec argument) {
         Iterable<String> candidates = argument.completionCandidates();
         return candidates == null
                 ? List.of()

@@ -22,7 +22,7 @@ final class FishCompletionScript {
         return script.script.toString();
     }
 
-    /** The function checks whether the words before the cursor, without options, are those of a command. */
+    /** Appends a fish function that tests whether the non-option words before the cursor match a command path. */
     private void addFunction() {
         script.append("""
             # Completions of %1$s for fish.
@@ -47,13 +47,13 @@ final class FishCompletionScript {
                 .formatted(program, program, path, name, quoted(description(command)))));
         for (OptionSpec option : line.getCommandSpec().options()) {
             if (!option.hidden()) {
-                option(path, option);
+                addOption(path, option);
             }
         }
         commands.forEach((name, command) -> add(path.isEmpty() ? name : path + " " + name, command));
     }
 
-    private void option(String path, OptionSpec option) {
+    private void addOption(String path, OptionSpec option) {
         script.append("complete -c %s -n '__%s_at \"%s\" within'".formatted(program, program, path));
         for (String name : option.names()) {
             script.append(name.startsWith("--") ? " -l " + name.substring(2) : " -s " + name.substring(1));

@@ -30,7 +30,7 @@ public final class ShellCompletionCommand {
     public static CliCommand command() {
         return new CliCommand("completion", "", SHELL)
                 .usage(help -> help.description(
-                        "Print a script for the completion of commands and options in a shell:",
+                        "Print a shell completion script:",
                         "  bash  source <(synap completion bash)",
                         "  zsh   source <(synap completion zsh)",
                         "  fish  synap completion fish | source"))
@@ -40,7 +40,7 @@ public final class ShellCompletionCommand {
     private static int run(CliInvocation run) {
         CommandLine root = run.root();
         String script = switch (run.get(SHELL)) {
-            // The script for bash starts with what zsh needs to run it.
+            // The bash script starts with a compatibility preamble for zsh.
             case BASH, ZSH -> AutoComplete.bash(root.getCommandName(), root);
             case FISH -> FishCompletionScript.of(root);
         };

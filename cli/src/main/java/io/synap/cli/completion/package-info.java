@@ -1,4 +1,4 @@
-/** Scripts with which shells complete commands and options. */
+/** Shell completion scripts. */
 @NullMarked
 package io.synap.cli.completion;
 

@@ -20,7 +20,7 @@ public final class CliEventFormatter {
         return addTo(new TableColumns());
     }
 
-    /** Adds the columns of events to others. */
+    /** Appends the event columns to a table definition. */
     public static TableColumns addTo(TableColumns columns) {
         return columns.column("offset")
                 .instant("time", "timestamp")
@@ -29,8 +29,8 @@ public final class CliEventFormatter {
                 .column("data");
     }
 
-    /** Converts the data of an event to text or JSON if they are bytes with such content. */
-    public static Value readable(Value event) {
+    /** Decodes an event's binary data as text or JSON if it is valid UTF-8. */
+    public static Value withDecodedData(Value event) {
         if (!(event.get("data") instanceof Value.Octets octets)) {
             return event;
         }
@@ -39,8 +39,8 @@ public final class CliEventFormatter {
             return event;
         }
         boolean container = text.startsWith("{") || text.startsWith("[");
-        Value data = container && JsonToRequestConverter.isDocument(text) ? new Value.Json(text) : unquoted(text);
-        return new CliResultBuilder().all(event).value("data", data).make();
+        Value data = container && JsonToRequestConverter.isValidJson(text) ? new Value.Json(text) : unquoted(text);
+        return new CliResultBuilder().addAll(event).value("data", data).build();
     }
 
     /** The content of a JSON string; any other text unchanged. */

@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The options that rooms and topics have in common. Stateless. */
 public final class StreamCliOptions {
-    /** Of an event that is published. */
+    /** The options that set the fields of a published event. */
     public static final List<CliParameter<?>> EVENT = List.of(
             CliParameter.text("-e, --event TYPE", "event", "Event type."),
             CliParameter.text("--key KEY", "key", "Event key, for compaction and partitioning."),
@@ -31,7 +31,7 @@ public final class StreamCliOptions {
             CliParameter.size(
                     "--memory-bytes BYTES",
                     "retention.memory_bytes",
-                    "Size of the newest events, which stay in memory; older ones move to disk. 0 keeps all in memory."),
+                    "Memory budget for the newest events; older ones move to disk. 0 keeps all in memory."),
             CliParameter.choice(
                     "--compaction HOW",
                     "compaction",
@@ -39,7 +39,7 @@ public final class StreamCliOptions {
                     "none",
                     "key"));
 
-    /** Where a subscription starts. */
+    /** The start position of a subscription. */
     public static final CliParameter<String> START = CliParameter.text(
             "--from WHERE", "from", "Start at: next, first, last, an offset, a stream ID, or a time; default: next.");
 

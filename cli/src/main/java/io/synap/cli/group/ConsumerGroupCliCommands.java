@@ -13,34 +13,34 @@ import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.util.Map;
 
-/** The commands on exclusive consumer groups. Stateless. */
+/** The CLI commands for exclusive consumer groups. Stateless. */
 public final class ConsumerGroupCliCommands {
     private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group_id", "");
     private static final CliParameter<String> MEMBER = CliParameter.text("MEMBER", "member_id", "");
     private static final CliParameter<String> AS_MEMBER =
             CliParameter.text("--member MEMBER", "member_id", "Member that owns the partitions.");
     private static final CliParameter<Long> GENERATION =
-            CliParameter.number("--generation N", "generation", "Generation in which the member owns them.");
+            CliParameter.number("--generation N", "generation", "Group generation of the member's assignment.");
     private static final CliParameter<Duration> SESSION_TIMEOUT = CliParameter.time(
             "--session-timeout TIME",
             "session_timeout_ms",
             "Session timeout: the maximum time between a member's heartbeats.");
     private static final CliParameter<Map<Integer, Long>> OFFSETS =
             CliParameter.offsets("[PARTITION=OFFSET...]", "offsets", "");
-    private static final CliParameter<String> END = CliParameter.choice(
+    private static final CliParameter<String> RESET_TARGET = CliParameter.choice(
             "--to END", "to", "Set all partitions to the earliest or latest offset.", "earliest", "latest");
     private static final CliParameter<Long> PARTITION =
             CliParameter.number("-p, --partition N", "partition_id", "Only this partition.");
     private static final CliParameter<Long> RESET_PARTITION =
             CliParameter.number("-p, --partition N", "partition_id", "With --to: only this partition.");
 
-    private static final TableColumns COMMITTED = new TableColumns()
+    private static final TableColumns OFFSET_COLUMNS = new TableColumns()
             .column("partition", "partition_id")
             .column("committed", "offset")
             .column("first", "first_offset")
             .column("next", "next_offset")
             .column("lag");
-    private static final TableColumns RESET =
+    private static final TableColumns RESET_COLUMNS =
             new TableColumns().column("partition", "partition_id").column("offset");
 
     private ConsumerGroupCliCommands() {}
@@ -98,12 +98,12 @@ public final class ConsumerGroupCliCommands {
                         "heartbeat",
                         "Send a heartbeat of a member. Exit code 1 if the generation of the group is not --generation.")
                 .with(GROUP, MEMBER)
-                .with(CliParameter.number("--generation N", "generation", "Generation that the member knows."))
+                .with(CliParameter.number("--generation N", "generation", "The member's last known generation."))
                 .calls(
                         "group.heartbeat",
-                        done(answer -> "generation " + answer.get("generation").integer())
-                                .okIf(answer -> answer.get("rebalanced").isNull()
-                                        || !answer.get("rebalanced").flag()));
+                        done(response -> "generation " + response.get("generation").integer())
+                                .okIf(response -> response.get("rebalanced").isNull()
+                                        || !response.get("rebalanced").flag()));
         group.command("assignment", "Show the partitions of a member in the current generation.", GROUP, MEMBER)
                 .calls("group.assignment", result());
     }
@@ -120,16 +120,16 @@ public final class ConsumerGroupCliCommands {
                 .runs(ConsumerGroupCliCommands::printOffsets);
         group.command(
                         "reset",
-                        "Set committed offsets by PARTITION=OFFSET or by --to, also while members read. Starts a new"
+                        "Set committed offsets by PARTITION=OFFSET or by --to, even with active members. Starts a new"
                                 + " generation.")
                 .with(GROUP)
-                .with(OFFSETS, END, RESET_PARTITION)
+                .with(OFFSETS, RESET_TARGET, RESET_PARTITION)
                 .runs(ConsumerGroupCliCommands::reset);
     }
 
     private static int commit(CliInvocation run) {
         if (run.has(AS_MEMBER) != run.has(GENERATION)) {
-            throw run.misused("use --member and --generation together");
+            throw run.usageError("use --member and --generation together");
         }
         return done("committed").print(run, run.call("group.commit"));
     }
@@ -137,13 +137,13 @@ public final class ConsumerGroupCliCommands {
     private static int printOffsets(CliInvocation run) {
         return run.has(PARTITION)
                 ? result().print(run, run.call("group.offset"))
-                : rows("offsets", COMMITTED).print(run, run.call("group.offsets"));
+                : rows("offsets", OFFSET_COLUMNS).print(run, run.call("group.offsets"));
     }
 
     private static int reset(CliInvocation run) {
-        if (run.has(END) == run.has(OFFSETS) || (run.has(RESET_PARTITION) && !run.has(END))) {
-            throw run.misused("use either PARTITION=OFFSET or --to");
+        if (run.has(RESET_TARGET) == run.has(OFFSETS) || (run.has(RESET_PARTITION) && !run.has(RESET_TARGET))) {
+            throw run.usageError("use either PARTITION=OFFSET or --to");
         }
-        return rows("offsets", RESET).print(run, run.call("group.reset"));
+        return rows("offsets", RESET_COLUMNS).print(run, run.call("group.reset"));
     }
 }

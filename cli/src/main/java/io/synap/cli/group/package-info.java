@@ -1,4 +1,4 @@
-/** The commands on exclusive consumer groups. */
+/** The CLI commands for exclusive consumer groups. */
 @NullMarked
 package io.synap.cli.group;
 

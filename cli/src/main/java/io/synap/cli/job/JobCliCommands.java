@@ -6,28 +6,28 @@ import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
 import java.util.List;
 
-/** The commands on types of jobs, their runs and their schedules. Stateless. */
+/** The CLI commands for job types, job runs and schedules. Stateless. */
 public final class JobCliCommands {
     private static final CliParameter<String> TYPE = CliParameter.text("TYPE", "type", "");
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> PAYLOAD =
             CliParameter.json("--payload JSON", "payload", "The job's payload.");
     private static final CliParameter<String> ZONE =
-            CliParameter.text("--time-zone ZONE", "time_zone", "Such as Europe/Berlin; UTC by default.");
+            CliParameter.text("--time-zone ZONE", "time_zone", "Time zone, such as Europe/Berlin; default: UTC.");
     private static final CliParameter<String> CRON = CliParameter.text(
             "--cron EXPRESSION", "cron", "Cron expression: five fields, six with seconds, or a name such as @daily.");
-    private static final CliParameter<String> OF_TYPE =
-            CliParameter.text("--type TYPE", "type", "Only those of this type.");
+    private static final CliParameter<String> TYPE_FILTER =
+            CliParameter.text("--type TYPE", "type", "Filter by job type.");
     private static final CliResultPrinter OK = CliResultPrinter.done("OK");
     private static final CliResultPrinter STARTED =
             CliResultPrinter.done(run -> run.get("id").text());
 
     private static final List<CliParameter<?>> SETTINGS = List.of(
-            CliParameter.text("--description TEXT", "description", "What its jobs do."),
+            CliParameter.text("--description TEXT", "description", "Description of the job type."),
             CliParameter.text("--url URL", "url", "Webhook URL."),
             CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
             CliParameter.number("--concurrency COUNT", "concurrency", "Maximum number of concurrent webhook calls."),
-            CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a job is a dead letter."),
+            CliParameter.number("--attempts COUNT", "attempts_max", "Maximum attempts before a job is dead-lettered."),
             CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."),
             CliParameter.time("--lease TIME", "timeout_ms", "Timeout of an attempt."));
 
@@ -36,16 +36,16 @@ public final class JobCliCommands {
             PAYLOAD,
             CliParameter.time("--jitter TIME", "jitter_ms", "Maximum jitter that is added to a tick."),
             CliParameter.choice(
-                    "--missed POLICY", "missed", "Which missed ticks run: skip, one or all.", "skip", "one", "all"),
+                    "--missed POLICY", "missed", "Catch-up policy for missed ticks: skip, one or all.", "skip", "one", "all"),
             CliParameter.number(
-                    "--missed-max COUNT", "missed_max", "Maximum number of missed ticks that run with all."),
-            CliParameter.time("--late-max TIME", "late_ms_max", "A tick that is later than this is missed."));
+                    "--missed-max COUNT", "missed_max", "Maximum number of missed ticks to run with --missed all."),
+            CliParameter.time("--late-max TIME", "late_ms_max", "Maximum delay before a tick counts as missed."));
 
     private JobCliCommands() {}
 
     public static CliCommandGroup group() {
         CliCommandGroup jobs =
-                new CliCommandGroup("jobs", "Run jobs now or by schedules, and see their history.").add(schedules());
+                new CliCommandGroup("jobs", "Run jobs on demand or on a schedule, and view their history.").add(schedules());
         jobs.command("list", "List the job types.")
                 .lists("jobs.list", new TableColumns("type", "handler", "waiting", "running", "dead_letters"));
         jobs.command("create", "Create a job type. The secret of a webhook is shown only here.", TYPE)
@@ -55,7 +55,7 @@ public final class JobCliCommands {
                 .calls(
                         "jobs.create_type",
                         CliResultPrinter.done(
-                                made -> made.get("secret").textIfAny().orElse("OK")));
+                                created -> created.get("secret").textIfAny().orElse("OK")));
         jobs.command("show", "Show a job type.", TYPE).calls("jobs.get_type", CliResultPrinter.result());
         jobs.command("change", "Change a job type.", TYPE).with(SETTINGS).calls("jobs.update_type", OK);
         jobs.command("delete", "Delete a job type with its queue and its history.", TYPE)
@@ -76,12 +76,12 @@ public final class JobCliCommands {
                         TYPE,
                         CliParameter.text("RECEIPT", "receipt", ""))
                 .with(
-                        CliParameter.number("--percent NUMBER", "progress", "From 0 to 100."),
-                        CliParameter.text("--note TEXT", "note", "What the worker is doing."),
+                        CliParameter.number("--percent NUMBER", "progress", "Progress, from 0 to 100."),
+                        CliParameter.text("--note TEXT", "note", "Progress message."),
                         CliParameter.json("--result JSON", "result", "The job's result."))
                 .calls("jobs.report", OK);
-        jobs.command("history", "List job runs, the newest first.", OF_TYPE)
-                .with(CliParameter.text("--status STATUS", "status", "Only those with this status, such as dead."))
+        jobs.command("history", "List job runs, the newest first.", TYPE_FILTER)
+                .with(CliParameter.text("--status STATUS", "status", "Filter by status, such as dead."))
                 .lists(
                         "jobs.list_runs",
                         new TableColumns("id", "type", "status", "attempts")
@@ -94,7 +94,7 @@ public final class JobCliCommands {
     private static CliCommandGroup schedules() {
         CliCommandGroup schedules = new CliCommandGroup("schedules", "Manage cron schedules.");
         schedules
-                .command("list", "List the schedules.", OF_TYPE)
+                .command("list", "List the schedules.", TYPE_FILTER)
                 .lists(
                         "jobs.list_schedules",
                         new TableColumns("id", "type", "cron", "time_zone")
@@ -121,12 +121,12 @@ public final class JobCliCommands {
                         CliParameter.text(
                                 "--schedule ID", "schedule", "Use the expression and the zone of this schedule."),
                         CliParameter.instant("--from TIME", "from", "Start after this time."),
-                        CliParameter.number("--count COUNT", "count", "How many; 5 by default."))
+                        CliParameter.number("--count COUNT", "count", "Number of ticks; default: 5."))
                 .calls(
                         "jobs.get_times",
-                        CliResultPrinter.done(found -> String.join(
+                        CliResultPrinter.done(response -> String.join(
                                 "\n",
-                                found.get("times").elements().stream()
+                                response.get("times").elements().stream()
                                         .map(time -> time.get("local").text())
                                         .toList())));
         return schedules;

@@ -1,4 +1,4 @@
-/** The commands on jobs and their schedules. */
+/** The CLI commands for jobs and their schedules. */
 @NullMarked
 package io.synap.cli.job;
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Sets many keys, in batches and with several requests at a time. Confined to one run. */
+/** Writes keys in pipelined batches. Confined to one run. */
 final class BatchKeyWriter {
     private static final int BATCH_KEYS = 256;
     private static final int BATCH_BYTES = 512 * 1024;
@@ -27,11 +27,11 @@ final class BatchKeyWriter {
     }
 
     void add(ExportedKey key) {
-        if (batchBytes + key.bytes() > BATCH_BYTES || batch.size() == BATCH_KEYS) {
+        if (batchBytes + key.sizeBytes() > BATCH_BYTES || batch.size() == BATCH_KEYS) {
             send();
         }
         batch.add(key.arguments());
-        batchBytes += key.bytes();
+        batchBytes += key.sizeBytes();
     }
 
     /** Sends the last batch, and waits for all requests. */

@@ -25,7 +25,7 @@ final class ExportedKey {
 
     private final byte[] key;
     private final byte[] value;
-    /** The expiry in milliseconds since 1970. */
+    /** The expiry time in epoch milliseconds. */
     private final OptionalLong deadlineMillis;
 
     private ExportedKey(byte[] key, byte[] value, OptionalLong deadlineMillis) {
@@ -35,7 +35,7 @@ final class ExportedKey {
     }
 
     /** The line as JSON, from the replies of {@code kv.get} and {@code kv.ttl}; empty if the key is gone. */
-    static Optional<Value> line(Value key, Value value, Value ttl) {
+    static Optional<Value> toJsonLine(Value key, Value value, Value ttl) {
         if (value.isNull() || !ttl.get("exists").flag()) {
             return Optional.empty();
         }
@@ -44,10 +44,10 @@ final class ExportedKey {
         if (!deadlineMillis.isNull()) {
             fields.value("expire_at_ms", deadlineMillis);
         }
-        return Optional.of(fields.make());
+        return Optional.of(fields.build());
     }
 
-    /** A stored value as text, also if it looks like JSON; bytes that are not text are unchanged. */
+    /** Converts a stored value to text, even if it looks like JSON. Binary values are returned unchanged. */
     static Value asText(Value value) {
         return value instanceof Value.Octets || value.isNull() ? value : new Value.Text(PlainTextFormatter.of(value));
     }
@@ -94,7 +94,7 @@ final class ExportedKey {
         return in.getText().getBytes(StandardCharsets.UTF_8);
     }
 
-    int bytes() {
+    int sizeBytes() {
         return key.length + value.length;
     }
 

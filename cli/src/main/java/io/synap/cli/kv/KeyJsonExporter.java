@@ -29,7 +29,7 @@ final class KeyJsonExporter {
     private static final int PAGE_KEYS = 500;
 
     private static final CliParameter<Path> FILE =
-            CliParameter.file("[FILE]", "", "File to write; default: standard output, also as -.");
+            CliParameter.file("[FILE]", "", "File to write; - or omitted for standard output.");
     private static final CliParameter<String> PATTERN = CliParameter.text(
                     "--match PATTERN", "pattern", "Only keys that match a pattern such as user:*.")
             .withDefault("*");
@@ -48,7 +48,7 @@ final class KeyJsonExporter {
     private static int run(CliInvocation run) throws IOException {
         SynapClient client = run.client();
         long total = run.has(PATTERN) ? 0 : run.call("kv.dbsize").get("size").integer();
-        Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(CliValueReader.STANDARD));
+        Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(CliValueReader.STDIO_NAME));
         long skipped = file.isPresent()
                 ? OutputFile.write(file.get(), OutputFile.Access.ALL, out -> export(run, client, total, out))
                 : export(run, client, total, run.context().out());
@@ -58,7 +58,7 @@ final class KeyJsonExporter {
         return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    /** Returns how many keys are not strings. */
+    /** Exports all matching keys, and returns the number of non-string keys that were skipped. */
     private static long export(CliInvocation run, SynapClient client, long total, OutputStream out) throws IOException {
         OutputStream target = new BufferedOutputStream(out);
         long skipped = 0;
@@ -67,9 +67,9 @@ final class KeyJsonExporter {
             do {
                 CliRequestBuilder page = run.request().number("limit", PAGE_KEYS);
                 cursor.ifPresent(at -> page.text("cursor", at));
-                Value answer = run.call("kv.scan", page);
-                skipped += write(client, answer.get("keys").elements(), target, progress);
-                cursor = answer.get("cursor").textIfAny();
+                Value response = run.call("kv.scan", page);
+                skipped += write(client, response.get("keys").elements(), target, progress);
+                cursor = response.get("cursor").textIfAny();
             } while (cursor.isPresent());
         } finally {
             target.flush();
@@ -89,7 +89,7 @@ final class KeyJsonExporter {
         int skipped = 0;
         for (int i = 0; i < keys.size(); i++) {
             try {
-                Optional<Value> line = ExportedKey.line(
+                Optional<Value> line = ExportedKey.toJsonLine(
                         keys.get(i), CliInvocation.await(values.get(i)), CliInvocation.await(deadlines.get(i)));
                 if (line.isPresent()) {
                     target.write((JsonValueFormatter.of(line.get()) + '\n').getBytes(StandardCharsets.UTF_8));

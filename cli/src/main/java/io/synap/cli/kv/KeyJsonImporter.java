@@ -19,14 +19,14 @@ import java.util.Optional;
 /** Sets keys from lines of JSON. Stateless. */
 final class KeyJsonImporter {
     private static final CliParameter<Path> FILE =
-            CliParameter.file("[FILE]", "", "File to read; default: standard input, also as -.");
+            CliParameter.file("[FILE]", "", "File to read; - or omitted for standard input.");
     private static final CliParameter<Boolean> ONLY_IF_ABSENT =
             CliParameter.flag("--nx", "", "Do not change existing keys.");
 
     private KeyJsonImporter() {}
 
     static CliCommand command() {
-        return new CliCommand("import", "Set the keys of an export.", FILE, ONLY_IF_ABSENT)
+        return new CliCommand("import", "Import keys from the output of 'kv export'.", FILE, ONLY_IF_ABSENT)
                 .with(InputEncoding.NAME)
                 .runs(KeyJsonImporter::run);
     }
@@ -35,14 +35,14 @@ final class KeyJsonImporter {
         SynapClient client = run.client();
         Optional<Path> file = run.find(FILE);
         InputStream standardInput = run.context().in();
-        long total = total(run);
+        long total = countLines(run);
         try (InputStream in = file.isPresent() ? CliValueReader.open(file.get(), standardInput) : standardInput;
                 ProgressBar progress = run.output().progress("import", total)) {
             BatchKeyWriter writer = new BatchKeyWriter(client, run.has(ONLY_IF_ABSENT), progress);
             InputLineReader lines = new InputLineReader(in, InputEncoding.of(run));
             try {
                 for (Optional<byte[]> line = lines.next(); line.isPresent(); line = lines.next()) {
-                    writer.add(record(line.get(), lines.number()));
+                    writer.add(parseLine(line.get(), lines.lineNumber()));
                 }
             } catch (IllegalArgumentException e) {
                 writer.finish();
@@ -53,7 +53,7 @@ final class KeyJsonImporter {
         return ExitCodes.OK;
     }
 
-    private static ExportedKey record(byte[] line, long number) {
+    private static ExportedKey parseLine(byte[] line, long number) {
         try {
             return ExportedKey.parse(new String(line, StandardCharsets.UTF_8));
         } catch (IllegalArgumentException e) {
@@ -62,7 +62,7 @@ final class KeyJsonImporter {
     }
 
     /** The number of lines of a file, for the progress bar. A pipe can be read only once and is not counted. */
-    private static long total(CliInvocation run) throws IOException {
+    private static long countLines(CliInvocation run) throws IOException {
         Optional<Path> file = run.find(FILE);
         if (!run.output().showsProgress() || !file.filter(Files::isRegularFile).isPresent()) {
             return 0;

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The commands on keys. Stateless. */
+/** The key-value CLI commands. Stateless. */
 public final class KvCliCommands {
     private static final int PAGE_KEYS = 1000;
 
@@ -46,7 +46,7 @@ public final class KvCliCommands {
             CliParameter.time("--ttl TIME", "ttl_ms", "TTL (time to live), such as 500ms, 30s or 2d.");
     private static final CliParameter<Instant> EXPIRE_AT =
             CliParameter.instant("--at INSTANT", "expire_at_ms", "Time of expiry, such as 2030-01-31T12:00:00Z.");
-    private static final CliParameter<Duration> LIFETIME =
+    private static final CliParameter<Duration> TTL_ARGUMENT =
             CliParameter.time("[TIME]", "ttl_ms", "TTL (time to live), such as 30s.");
     private static final CliParameter<Boolean> PERSIST = CliParameter.flag("--persist", "persist", "Remove the TTL.");
     private static final CliParameter<Boolean> PRINT_OLD = CliParameter.flag("--get", "get", "Print the old value.");
@@ -70,7 +70,7 @@ public final class KvCliCommands {
     public static CliCommandGroup group() {
         CliCommandGroup kv = new CliCommandGroup("kv", "Read, write and delete keys.");
         addValues(kv);
-        addPartsAndNumbers(kv);
+        addRangeAndCounterCommands(kv);
         addKeys(kv);
         addKeyspace(kv);
         return kv;
@@ -101,25 +101,25 @@ public final class KvCliCommands {
         kv.command("mget", "Print the values of several keys. Exit code 1 if one of them does not exist.", KEYS)
                 .calls("kv.mget", KvCliCommands::printValues);
         kv.command("mset", "Set several keys in one atomic operation.", KEY_VALUES, NONE_EXISTS)
-                .runs(KvCliCommands::setSeveral);
+                .runs(KvCliCommands::mset);
         kv.command("del", "Delete keys. Exit code 1 if none of them existed.", KEYS)
-                .calls("kv.mdel", count("deleted", "deleted").okIf(result -> has(result, "deleted")));
+                .calls("kv.mdel", count("deleted", "deleted").okIf(result -> isPositive(result, "deleted")));
         kv.command("exists", "Check whether keys exist. Exit code 1 if one of them does not.", KEYS)
-                .runs(KvCliCommands::exist);
+                .runs(KvCliCommands::printExists);
     }
 
-    private static void addPartsAndNumbers(CliCommandGroup kv) {
+    private static void addRangeAndCounterCommands(CliCommandGroup kv) {
         kv.command("append", "Append to the value of a key.", KEY, VALUE, BASE64)
                 .calls("kv.append", done(KvCliCommands::length));
         kv.command("strlen", "Print the length of a value in bytes; 0 if the key does not exist.", KEY)
                 .calls("kv.strlen", number("length"));
-        kv.command("getrange", "Print a part of a value.", KEY)
+        kv.command("getrange", "Print a byte range of a value.", KEY)
                 .with(CliParameter.signed(
                         "START", "start", "Offset of the first byte; a negative offset counts from the end."))
                 .with(CliParameter.signed("END", "end", "Offset of the last byte, inclusive."))
                 .with(RAW)
                 .calls("kv.getrange", KvCliCommands::printValue);
-        kv.command("setrange", "Overwrite a part of a value.", KEY, VALUE, BASE64)
+        kv.command("setrange", "Overwrite a byte range of a value.", KEY, VALUE, BASE64)
                 .with(CliParameter.number("--offset N", "offset", "Offset in bytes at which VALUE is written.")
                         .required())
                 .calls("kv.setrange", done(KvCliCommands::length));
@@ -134,12 +134,12 @@ public final class KvCliCommands {
 
     private static void addKeys(CliCommandGroup kv) {
         kv.command("expire", "Set the TTL of a key. Exit code 1 if the key does not exist.")
-                .with(KEY, LIFETIME, EXPIRE_AT)
+                .with(KEY, TTL_ARGUMENT, EXPIRE_AT)
                 .runs(KvCliCommands::expire);
         kv.command("persist", "Remove the TTL of a key. Exit code 1 if it had none.", KEY)
                 .calls("kv.persist", KvCliCommands::printChanged);
         kv.command("ttl", "Print the remaining TTL of a key. Exit code 1 if the key does not exist.", KEY)
-                .calls("kv.ttl", KvCliCommands::printLifetime);
+                .calls("kv.ttl", KvCliCommands::printTtl);
         kv.command("type", "Print the type of a value.", KEY)
                 .calls(
                         "key.type",
@@ -168,7 +168,7 @@ public final class KvCliCommands {
         kv.command("dbsize", "Print the number of keys.").alias("count").calls("kv.dbsize", number("size"));
         kv.command("stats", "Show statistics of all keys.").calls("kv.stats", result());
         kv.command("memory", "Print the memory usage of a key in bytes.", KEY)
-                .calls("memory.usage", number("bytes").okIf(result -> has(result, "bytes")));
+                .calls("memory.usage", number("bytes").okIf(result -> isPositive(result, "bytes")));
         kv.command("flushall", "Delete all keys.", ConfirmationPrompt.YES)
                 .alias("flush")
                 .runs(KvCliCommands::deleteAll);
@@ -177,17 +177,17 @@ public final class KvCliCommands {
         kv.add(KeyJsonImporter.command());
     }
 
-    /** Also a command outside the group. */
+    /** Builds {@code kv watch}, which is also available as the top-level command {@code watch}. */
     public static CliCommand watch() {
         return new CliCommand("watch", "Print changes of keys with their values as they happen.")
                 .with(CliParameter.texts("PATTERN...", "keys", "A key, or a pattern such as user:*."))
                 .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
-                .follows("kv.watch", "watching %s; Ctrl-C ends it", KvCliCommands::describe);
+                .follows("kv.watch", "watching %s; press Ctrl-C to stop", KvCliCommands::describe);
     }
 
     private static String describe(AnsiStyle style, WireEvent event) {
         return event.type().equals("gap")
-                ? CliEventLineBuilder.missing(style)
+                ? CliEventLineBuilder.gapLine(style)
                 : new CliEventLineBuilder(style)
                         .time(event.get("timestamp"))
                         .kind(event.get("event").text())
@@ -198,8 +198,8 @@ public final class KvCliCommands {
                         .toString();
     }
 
-    private static boolean has(Value result, String count) {
-        return result.get(count).integer() > 0;
+    private static boolean isPositive(Value result, String field) {
+        return result.get(field).integer() > 0;
     }
 
     private static String length(Value result) {
@@ -237,13 +237,13 @@ public final class KvCliCommands {
             rows.add(new CliResultBuilder()
                     .text("key", keys.get(i))
                     .value("value", ExportedKey.asText(values.get(i)))
-                    .make());
+                    .build());
         }
         run.output().rows(List.of("key", "value"), rows);
         return values.stream().noneMatch(Value::isNull) ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printLifetime(CliInvocation run, Value result) {
+    private static int printTtl(CliInvocation run, Value result) {
         boolean exists = result.get("exists").flag();
         Value millis = result.get("ttl_ms");
         String text = millis.isNull() ? "never expires" : Durations.format(rounded(millis.integer()));
@@ -251,26 +251,26 @@ public final class KvCliCommands {
         return exists ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    /** Milliseconds matter only for short times. */
+    /** Rounds durations of 10 seconds or more to whole seconds. */
     private static Duration rounded(long millis) {
         return millis < 10_000 ? Duration.ofMillis(millis) : Duration.ofSeconds((millis + 500) / 1000);
     }
 
     private static int getAndExpire(CliInvocation run) {
         if (run.has(PERSIST) == (run.has(TTL) || run.has(EXPIRE_AT))) {
-            throw run.misused("use one of --ttl, --at and --persist");
+            throw run.usageError("use one of --ttl, --at and --persist");
         }
         return printValue(run, run.call("kv.getex"));
     }
 
     private static int expire(CliInvocation run) {
-        if (run.has(LIFETIME) == run.has(EXPIRE_AT)) {
-            throw run.misused("use either TIME or --at");
+        if (run.has(TTL_ARGUMENT) == run.has(EXPIRE_AT)) {
+            throw run.usageError("use either TIME or --at");
         }
         return printChanged(run, run.call("kv.expire"));
     }
 
-    private static int setSeveral(CliInvocation run) {
+    private static int mset(CliInvocation run) {
         List<CliRequestBuilder> pairs = new ArrayList<>();
         run.get(KEY_VALUES)
                 .forEach((key, value) ->
@@ -282,7 +282,7 @@ public final class KvCliCommands {
         return written ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int exist(CliInvocation run) {
+    private static int printExists(CliInvocation run) {
         List<Value> rows = run.get(KEYS).stream()
                 .map(key -> run.call("kv.exists", new CliRequestBuilder().text("key", key)))
                 .toList();
@@ -296,18 +296,18 @@ public final class KvCliCommands {
 
     private static int listKeys(CliInvocation run) {
         CliOutput output = run.output();
-        long left = run.get(LIMIT) > 0 ? run.get(LIMIT) : Long.MAX_VALUE;
+        long remaining = run.get(LIMIT) > 0 ? run.get(LIMIT) : Long.MAX_VALUE;
         Optional<String> cursor = Optional.empty();
         do {
-            CliRequestBuilder page = run.request().number("limit", Math.min(left, PAGE_KEYS));
+            CliRequestBuilder page = run.request().number("limit", Math.min(remaining, PAGE_KEYS));
             cursor.ifPresent(at -> page.text("cursor", at));
             Value result = run.call("kv.scan", page);
             List<Value> keys = result.get("keys").elements();
             keys.forEach(key -> output.event(key, PlainTextFormatter.of(key)));
             output.flush();
-            left -= keys.size();
+            remaining -= keys.size();
             cursor = result.get("cursor").textIfAny();
-        } while (left > 0 && cursor.isPresent());
+        } while (remaining > 0 && cursor.isPresent());
         return ExitCodes.OK;
     }
 

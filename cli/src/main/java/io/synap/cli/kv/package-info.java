@@ -1,4 +1,4 @@
-/** The commands on keys. */
+/** The key-value CLI commands. */
 @NullMarked
 package io.synap.cli.kv;
 

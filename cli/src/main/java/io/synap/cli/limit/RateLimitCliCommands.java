@@ -4,7 +4,7 @@ import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
 
-/** The commands on rate limiters. Stateless. */
+/** The CLI commands for rate limiters. Stateless. */
 public final class RateLimitCliCommands {
     private RateLimitCliCommands() {}
 
@@ -14,13 +14,13 @@ public final class RateLimitCliCommands {
                 .with(CliParameter.text("KEY", "key", "The name of the limiter, such as login:ann."))
                 .with(CliParameter.number("--rate N", "rate", "Tokens per period.")
                         .required())
-                .with(CliParameter.time("--period TIME", "period_ms", "Such as 1m; default: 1s."))
-                .with(CliParameter.number("--burst N", "burst", "Burst size; default: as --rate."))
+                .with(CliParameter.time("--period TIME", "period_ms", "Refill period, such as 1m; default: 1s."))
+                .with(CliParameter.number("--burst N", "burst", "Burst size; default: the value of --rate."))
                 .with(CliParameter.number("--quantity N", "quantity", "Cost in tokens; default: 1."))
                 .calls(
                         "limit.take",
                         CliResultPrinter.result()
-                                .okIf(taken -> taken.get("allowed").flag()));
+                                .okIf(decision -> decision.get("allowed").flag()));
         return limit;
     }
 }

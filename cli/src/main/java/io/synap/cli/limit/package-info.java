@@ -1,4 +1,4 @@
-/** The commands on rate limiters. */
+/** The CLI commands for rate limiters. */
 @NullMarked
 package io.synap.cli.limit;
 

@@ -6,7 +6,7 @@ import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
 import java.util.List;
 
-/** The commands on the alerts of a project: rules, channels and silences. Stateless. */
+/** The CLI commands for a project's alert rules, notification channels and silences. Stateless. */
 final class AlertCliCommands {
     private static final CliParameter<String> PROJECT = LogProjectCliCommands.PROJECT;
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
@@ -32,7 +32,7 @@ final class AlertCliCommands {
             CliParameter.text("--level LEVEL", "level", "Only records of at least this level."),
             CliParameter.pairs(
                     "--filter NAME=VALUE", "filters", "Filter on records, such as source=web; can be repeated."),
-            CliParameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
+            CliParameter.texts("--group-by LABEL", "group_by", "Raise a separate alert for each value of this label; can be repeated."),
             CliParameter.time("--window TIME", "window_ms", "Evaluation window."),
             CliParameter.decimal("--threshold NUMBER", "threshold", "Threshold for the value."),
             AnomalyCliCommands.SENSITIVITY,
@@ -42,7 +42,7 @@ final class AlertCliCommands {
             CliParameter.text(
                     "--metric WORD",
                     "metric",
-                    "Of requests: error_rate, p50, p95, p99 or count. Of the performance: all, cpu, event_loop, memory,"
+                    "For --type requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop, memory,"
                             + " data, disk, error_rate, regression or custom.NAME."),
             CliParameter.number("--min-count COUNT", "min_count", "Minimum number of requests in the window."),
             CliParameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
@@ -53,16 +53,16 @@ final class AlertCliCommands {
                     "--severity WORD", "severity", "info, warning or critical.", "info", "warning", "critical"),
             CliParameter.pairs("--label NAME=VALUE", "labels", "Label for receivers and silences; can be repeated."),
             CliParameter.texts("--channel ID", "channels", "Channel to notify; can be repeated."),
-            CliParameter.bool("--enabled BOOLEAN", "enabled", "Whether it is evaluated."));
+            CliParameter.bool("--enabled BOOLEAN", "enabled", "Enable or disable the rule."));
 
     private static final List<CliParameter<?>> CHANNEL = List.of(
-            CliParameter.text("--room ROOM", "room", "Room that gets the events."),
+            CliParameter.text("--room ROOM", "room", "Room to publish the notifications to."),
             CliParameter.text("--url URL", "url", "URL of the receiver."),
             CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each request; can be repeated."),
             CliParameter.text("--routing-key KEY", "routing_key", "PagerDuty integration key."),
             CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
             CliParameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
-            CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
+            CliParameter.number("--attempts COUNT", "attempts_max", "Maximum attempts before a notification is dead-lettered."),
             CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."));
 
     private AlertCliCommands() {}
@@ -82,7 +82,7 @@ final class AlertCliCommands {
                                 .column("summary"));
         alerts.command(
                         "history",
-                        "List when alerts have fired and were resolved.",
+                        "List the history of fired and resolved alerts.",
                         PROJECT,
                         LogProjectCliCommands.SEARCH)
                 .lists(
@@ -111,7 +111,7 @@ final class AlertCliCommands {
                 .calls("logs.update_alert_rule", OK);
         rules.command("delete", "Delete a rule, and resolve its alerts.", PROJECT, ID)
                 .calls("logs.delete_alert_rule", OK);
-        rules.command("try", "Show what a rule would send, without storing or sending anything.", PROJECT, KIND)
+        rules.command("try", "Dry-run a rule: show its alerts without storing or sending anything.", PROJECT, KIND)
                 .with(CliParameter.text("--rule ID", "id", "Start from this stored rule."))
                 .with(RULE)
                 .calls("logs.try_alert_rule", CliResultPrinter.result());
@@ -140,7 +140,7 @@ final class AlertCliCommands {
                 .calls(
                         "logs.create_channel",
                         CliResultPrinter.done(
-                                made -> made.get("secret").textIfAny().orElse("OK")));
+                                created -> created.get("secret").textIfAny().orElse("OK")));
         channels.command("show", "Show a channel with the state of its queue.", PROJECT, ID)
                 .calls("logs.get_channel", CliResultPrinter.result());
         channels.command("change", "Change a channel.", PROJECT, ID)
@@ -148,7 +148,7 @@ final class AlertCliCommands {
                 .calls("logs.update_channel", OK);
         channels.command("delete", "Delete a channel with its queue.", PROJECT, ID)
                 .calls("logs.delete_channel", OK);
-        channels.command("test", "Send a notification to a channel. Exit code 1 if that fails.", PROJECT, ID)
+        channels.command("test", "Send a test notification to a channel. Exit code 1 if that fails.", PROJECT, ID)
                 .calls(
                         "logs.test_channel",
                         CliResultPrinter.result()
@@ -161,7 +161,7 @@ final class AlertCliCommands {
                                 .column("reason")
                                 .column("error"));
         channels.command("redrive", "Redrive the dead letters of a channel.", PROJECT, ID)
-                .with(CliParameter.texts("--message ID", "message_ids", "Only this one; can be repeated."))
+                .with(CliParameter.texts("--message ID", "message_ids", "Redrive only this message; can be repeated."))
                 .calls("logs.redrive_notifications", COUNT);
         channels.command("purge", "Delete the dead letters of a channel.", PROJECT, ID)
                 .calls("logs.purge_dead_notifications", COUNT);
@@ -181,13 +181,13 @@ final class AlertCliCommands {
                 .with(
                         CliParameter.pairs(
                                 "--match LABEL=VALUE", "matchers", "Only alerts with this label, such as rule=errors."),
-                        CliParameter.time("--for TIME", "duration_ms", "How long it lasts.")
+                        CliParameter.time("--for TIME", "duration_ms", "Duration of the silence.")
                                 .required(),
-                        CliParameter.instant("--from TIME", "starts_ms", "When it starts."),
-                        CliParameter.text("--comment TEXT", "comment", "Why it exists."))
+                        CliParameter.instant("--from TIME", "starts_ms", "Start time of the silence."),
+                        CliParameter.text("--comment TEXT", "comment", "Reason for the silence."))
                 .calls(
                         "logs.create_silence",
-                        CliResultPrinter.done(made -> made.get("id").text()));
+                        CliResultPrinter.done(created -> created.get("id").text()));
         silences.command("delete", "Delete a silence.", PROJECT, ID).calls("logs.delete_silence", OK);
         return silences;
     }

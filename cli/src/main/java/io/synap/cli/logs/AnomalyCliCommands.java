@@ -15,16 +15,16 @@ import java.util.Map;
 /** The commands that find anomalies and correlations, and that put logs on one timeline. Stateless. */
 final class AnomalyCliCommands {
     static final CliParameter<String> SENSITIVITY = CliParameter.choice(
-            "--sensitivity LEVEL", "sensitivity", "low, medium or high; high finds more.", "low", "medium", "high");
+            "--sensitivity LEVEL", "sensitivity", "Detection sensitivity: low, medium or high.", "low", "medium", "high");
     private static final CliParameter<List<String>> PROJECTS =
-            CliParameter.texts("--with PROJECT", "projects", "A further project; can be repeated.");
+            CliParameter.texts("--with PROJECT", "projects", "An additional project to include; can be repeated.");
     private static final CliParameter<Boolean> ERRORS = CliParameter.flag("--errors", "", "Only pairs with errors.");
     private static final List<CliParameter<?>> LIMITS = List.of(
             CliParameter.number("--limit N", "limit", "Maximum number of results; default: 100."),
             CliParameter.time(
                     "--time-limit TIME", "timeout_ms", "Timeout, after which the result is partial; default: 10s."));
 
-    /** The server can wait for its turn, and then calculate for a minute. */
+    /** The request may be queued on the server and then compute for up to a minute. */
     private static final Duration DEADLINE = Duration.ofSeconds(90);
 
     private AnomalyCliCommands() {}
@@ -54,21 +54,21 @@ final class AnomalyCliCommands {
                                 "latency"),
                         CliParameter.time("--window TIME", "window_ms", "Compare counts in windows of this length."),
                         CliParameter.time(
-                                "--history TIME", "history_ms", "The baseline before the range; default: 28d."),
+                                "--history TIME", "history_ms", "Length of the baseline period before the time range; default: 28d."),
                         CliParameter.text(
                                 "--session NAME", "session", "The attribute that names a session; default: trace_id."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
                 .runs(run -> print(run, "logs.find_anomalies", List.of(Map.entry("findings", findings))));
         TableColumns pairs = new TableColumns("support", "confidence", "lift", "lag_ms", "direction")
-                .column("first", "first", AnomalyCliCommands::party)
-                .column("second", "second", AnomalyCliCommands::party);
+                .column("first", "first", AnomalyCliCommands::sideLabel)
+                .column("second", "second", AnomalyCliCommands::sideLabel);
         logs.command("correlations", "Find correlated patterns.", PROJECT, PROJECTS, ERRORS, SENSITIVITY)
                 .with(
                         CliParameter.choice(
-                                "--by WHAT", "by", "pattern, source or project.", "pattern", "source", "project"),
+                                "--by WHAT", "by", "Correlate by pattern, source or project.", "pattern", "source", "project"),
                         CliParameter.flag("--across", "across", "Only pairs from different sources or projects."),
-                        CliParameter.time("--lag TIME", "lag_ms", "Maximum lag between the two; default: 1m."),
+                        CliParameter.time("--lag TIME", "lag_ms", "Maximum lag between correlated events; default: 1m."),
                         CliParameter.number("--support N", "support_min", "Minimum support of a pair; default: 3."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
@@ -102,19 +102,20 @@ final class AnomalyCliCommands {
                         CliParameter.time(
                                 "--skew-max TIME",
                                 "skew_max_ms",
-                                "The largest skew that is sought without ids; default: 10m."),
+                                "Maximum clock skew to search for without request IDs; default: 10m."),
                         CliParameter.text(
-                                "--id-attribute NAME", "id_attribute", "The attribute with the id of a request."))
+                                "--id-attribute NAME", "id_attribute", "Attribute that holds the request ID."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
                 .runs(run -> print(
                         run, "logs.multi_log", List.of(Map.entry("sources", sources), Map.entry("entries", entries))));
     }
 
-    private static Value party(Value party) {
-        return party.get("template") instanceof Value.Text template
+    /** Returns the label for one side of a correlation: its pattern template, source or project. */
+    private static Value sideLabel(Value side) {
+        return side.get("template") instanceof Value.Text template
                 ? template
-                : party.get("source") instanceof Value.Text source ? source : party.get("project");
+                : side.get("source") instanceof Value.Text source ? source : side.get("project");
     }
 
     private static int print(CliInvocation run, String command, List<Map.Entry<String, TableColumns>> tables) {

@@ -26,28 +26,28 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The commands on the knowledge base. Stateless. */
+/** The CLI commands for the knowledge base. Stateless. */
 final class KnowledgeBaseCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliParameter<String> TAG = CliParameter.text("--tag TAG", "tag", "Only those with this tag.");
+    private static final CliParameter<String> TAG = CliParameter.text("--tag TAG", "tag", "Filter by tag.");
     private static final CliParameter<Long> VERSION =
-            CliParameter.number("--at-version N", "version", "A former version.");
+            CliParameter.number("--at-version N", "version", "Use this earlier version of the entry.");
     private static final CliParameter<Long> EXPECTED =
-            CliParameter.number("--if-version N", "expected_version", "Refuse it if the entry has another version.");
+            CliParameter.number("--if-version N", "expected_version", "Fail unless the entry has this version.");
     private static final CliParameter<String> ENTRIES =
-            CliParameter.content("ENTRIES", "", "What export has printed; @FILE, or - for standard input.");
+            CliParameter.content("ENTRIES", "", "Output of the export command; @FILE, or - for standard input.");
     private static final List<CliParameter<?>> CONTENT = List.of(
-            CliParameter.texts("--pattern ID", "pattern_ids", "A pattern that it is about; can be repeated."),
+            CliParameter.texts("--pattern ID", "pattern_ids", "ID of a related log pattern; can be repeated."),
             CliParameter.text("--template TEXT", "template", "The message, with <*> for its variables."),
-            CliParameter.content("--example TEXT", "example", "A message that it is about."),
-            CliParameter.content("--cause TEXT", "cause", "Why it happens; also @FILE."),
-            CliParameter.content("--solution TEXT", "solution", "What to do; also @FILE."),
-            CliParameter.texts("--tag TAG", "tags", "Can be repeated."),
+            CliParameter.content("--example TEXT", "example", "Example log message."),
+            CliParameter.content("--cause TEXT", "cause", "Root cause, as text or @FILE."),
+            CliParameter.content("--solution TEXT", "solution", "Solution, as text or @FILE."),
+            CliParameter.texts("--tag TAG", "tags", "A tag; can be repeated."),
             CliParameter.texts("--link URL", "links", "An http or https address; can be repeated."),
             CliParameter.choice(
                     "--visibility WHO", "visibility", "private, or public for all projects.", "private", "public"));
 
-    /** Of one request of an import. */
+    /** The maximum number of entries per import request. */
     private static final int BATCH_ENTRIES = 1000;
 
     private static final int BATCH_CHARS = 1 << 20;
@@ -58,7 +58,7 @@ final class KnowledgeBaseCliCommands {
         CliCommandGroup knowledge =
                 new CliCommandGroup("knowledge", "Manage the knowledge base of error causes and solutions.");
         knowledge
-                .command("suggest", "Find the entries that fit a pattern or a message.", PROJECT)
+                .command("suggest", "Find the entries that match a pattern or a message.", PROJECT)
                 .with(
                         CliParameter.text("--pattern ID", "pattern_id", "The id of a pattern."),
                         CliParameter.content("--text TEXT", "text", "A message or a question; also @FILE, or -."),
@@ -97,7 +97,7 @@ final class KnowledgeBaseCliCommands {
                 entry.get("id").text() + ", version " + entry.get("version").integer());
         knowledge
                 .command("add", "Add an entry.", PROJECT, CliParameter.text("TITLE", "title", ""))
-                .with(CliParameter.text("--id ID", "id", "Default: a random one."))
+                .with(CliParameter.text("--id ID", "id", "Entry ID; default: random."))
                 .with(CONTENT)
                 .calls("logs.knowledge.create", version);
         knowledge
@@ -106,14 +106,14 @@ final class KnowledgeBaseCliCommands {
                         "Change an entry.",
                         PROJECT,
                         ID,
-                        CliParameter.text("--title TEXT", "title", "One line."))
+                        CliParameter.text("--title TEXT", "title", "Single-line title."))
                 .with(CONTENT)
                 .with(EXPECTED)
                 .calls("logs.knowledge.update", version);
         knowledge
                 .command(
                         "delete",
-                        "Soft-delete an entry, or remove it.",
+                        "Soft-delete an entry, or delete it permanently with --hard.",
                         PROJECT,
                         ID,
                         LogProjectCliCommands.HARD,
@@ -125,7 +125,7 @@ final class KnowledgeBaseCliCommands {
                 .command("restore", "Restore a deleted entry, or a former version.", PROJECT, ID, VERSION, EXPECTED)
                 .calls("logs.knowledge.restore", version);
         knowledge
-                .command("vote", "Say whether an entry has helped.", PROJECT, ID)
+                .command("vote", "Rate an entry as helpful or not helpful.", PROJECT, ID)
                 .with(CliParameter.bool("HELPFUL", "helpful", "true or false."))
                 .calls("logs.knowledge.vote", CliResultPrinter.done("OK"));
         knowledge
@@ -133,7 +133,7 @@ final class KnowledgeBaseCliCommands {
                 .calls("logs.knowledge.undo_vote", CliResultPrinter.done("OK"));
         knowledge
                 .command("import", "Add or replace entries by their ids.", PROJECT, ENTRIES)
-                .runs(KnowledgeBaseCliCommands::load);
+                .runs(KnowledgeBaseCliCommands::importEntries);
     }
 
     private static int printSuggestions(CliInvocation run, Value result) {
@@ -153,7 +153,7 @@ final class KnowledgeBaseCliCommands {
         return ExitCodes.OK;
     }
 
-    /** Joins the pages, with a line for each field, so that Git shows small differences. */
+    /** Merges all pages into one document, pretty-printed so that Git diffs stay small. */
     private static int export(CliInvocation run) {
         ObjectNode file = new ObjectMapper().createObjectNode();
         ArrayNode entries = file.putArray("entries");
@@ -174,25 +174,26 @@ final class KnowledgeBaseCliCommands {
         return CliResultPrinter.raw(run, (file.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    private static int load(CliInvocation run) throws IOException {
+    private static int importEntries(CliInvocation run) throws IOException {
         JsonNode entries;
         try {
-            // Else two joined files, or a name that a merge has doubled, would lose entries unnoticed.
+            // Parses strictly. Otherwise concatenated files, or keys duplicated by a merge, would silently lose
+            // entries.
             entries = new ObjectMapper()
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
                     .readTree(run.content(run.get(ENTRIES)))
                     .path("entries");
         } catch (JsonProcessingException e) {
-            throw run.misused("ENTRIES must be one JSON document in UTF-8, without repeated names"
+            throw run.usageError("ENTRIES must be one JSON document in UTF-8, without duplicate keys"
                     + (e.getLocation() == null
                             ? ""
                             : "; see line " + e.getLocation().getLineNr()));
         }
         if (!entries.isArray()) {
-            throw run.misused("ENTRIES must be an object with the array \"entries\"");
+            throw run.usageError("ENTRIES must be an object with the array \"entries\"");
         }
-        Map<String, Value> sums = new LinkedHashMap<>();
+        Map<String, Value> totals = new LinkedHashMap<>();
         int next = 0;
         do {
             if (next > 0) {
@@ -207,8 +208,8 @@ final class KnowledgeBaseCliCommands {
             run.call("logs.knowledge.import", request)
                     .members()
                     .forEach((name, count) ->
-                            sums.merge(name, count, (a, b) -> new Value.Whole(a.integer() + b.integer())));
+                            totals.merge(name, count, (a, b) -> new Value.Whole(a.integer() + b.integer())));
         } while (next < entries.size());
-        return CliResultPrinter.result().print(run, new Value.Structure(sums));
+        return CliResultPrinter.result().print(run, new Value.Structure(totals));
     }
 }

@@ -21,10 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The commands on analyses and bottlenecks. Stateless. */
+/** The CLI commands for log analyses and bottlenecks. Stateless. */
 final class LogAnalysisCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliParameter<Boolean> HARD = CliParameter.flag("--hard", "hard", "Remove it with its result.");
+    private static final CliParameter<Boolean> HARD = CliParameter.flag("--hard", "hard", "Permanently delete the analysis and its result.");
     private static final List<CliParameter<?>> FILTERS = List.of(
             CliParameter.text("--from TIME", "from", "Only records from this time on, such as 2026-01-31T12:00:00Z."),
             CliParameter.text("--to TIME", "to", "Only records before this time."),
@@ -42,20 +42,20 @@ final class LogAnalysisCliCommands {
     private LogAnalysisCliCommands() {}
 
     static void addTo(CliCommandGroup logs) {
-        logs.command("bottlenecks", "Show the durations in records, the greatest total first.", PROJECT)
+        logs.command("bottlenecks", "Show the durations found in log records, by total time descending.", PROJECT)
                 .with(FILTERS)
                 .calls(
                         "logs.bottlenecks",
-                        (run, found) -> LogProjectCliCommands.print(run, found, List.of(BOTTLENECKS)));
+                        (run, response) -> LogProjectCliCommands.print(run, response, List.of(BOTTLENECKS)));
         CliCommandGroup analyses =
-                new CliCommandGroup("analyses", "Analyse a file, a range or a room, and keep the result.");
+                new CliCommandGroup("analyses", "Analyse a file, a time range or a room, and store the result.");
         analyses.command("start", "Start an analysis.", PROJECT)
                 .with(
                         CliParameter.text("--file ID", "file", "Analyse this uploaded file."),
                         CliParameter.text("--room ROOM", "room", "Analyse the events of this room."),
                         CliParameter.text("--name TEXT", "name", "Display name."),
-                        CliParameter.flag("--wait", "wait", "Wait up to 20 seconds for its end."),
-                        CliParameter.flag("--refresh", "refresh", "Also if the same result is stored."))
+                        CliParameter.flag("--wait", "wait", "Wait up to 20 seconds for the analysis to finish."),
+                        CliParameter.flag("--refresh", "refresh", "Run again even if a matching result is stored."))
                 .with(FILTERS)
                 .calls(
                         "logs.start_analysis",
@@ -76,14 +76,14 @@ final class LogAnalysisCliCommands {
         analyses.command("metrics", "Show the counts, the times and the quality of an analysis.", ID)
                 .calls("logs.analysis_metrics", CliResultPrinter.result());
         analyses.command("compare", "Show what has changed since an earlier analysis.", PROJECT, ID)
-                .with(CliParameter.text("--earlier ID", "earlier", "Default: the one before it."))
+                .with(CliParameter.text("--earlier ID", "earlier", "Baseline analysis; default: the preceding one."))
                 .calls("logs.compare_analyses", LogAnalysisCliCommands::printComparison);
         analyses.command(
                         "watch",
                         "Print the progress of an analysis until it ends.",
                         CliParameter.text("ID", "analysis_id", ""))
                 .runs(LogAnalysisCliCommands::watch);
-        analyses.command("delete", "Cancel an analysis, or hide one that has ended.", PROJECT, ID, HARD)
+        analyses.command("delete", "Cancel a running analysis, or soft-delete a finished one.", PROJECT, ID, HARD)
                 .calls(
                         "logs.delete_analysis",
                         CliResultPrinter.done(done -> done.get("deleted").flag() ? "OK" : "cancelled"));
@@ -94,7 +94,7 @@ final class LogAnalysisCliCommands {
         CliOutput output = run.output();
         AtomicBoolean hasFailed = new AtomicBoolean();
         int code = CliSubscriptionReader.run(
-                run.client().events("logs.subscribe_analyses", run.request().make()), 1, Optional.empty(), event -> {
+                run.client().events("logs.subscribe_analyses", run.request().build()), 1, Optional.empty(), event -> {
                     if (event.get("status").isNull()) {
                         return false;
                     }
@@ -102,7 +102,7 @@ final class LogAnalysisCliCommands {
                     String detail = hasFailed.get()
                             ? event.get("error").text()
                             : event.get("progress").integer() + " %";
-                    output.described(
+                    output.styledEvent(
                             CliSubscriptionPrinter.valueOf(event),
                             new CliEventLineBuilder(output.style())
                                     .kind(event.get("status").text())

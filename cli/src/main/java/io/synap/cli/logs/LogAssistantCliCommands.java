@@ -24,10 +24,10 @@ import java.util.Optional;
 /** The commands that explain logs and chat about them. Stateless. */
 final class LogAssistantCliCommands {
 
-    /** Several providers can each use up their time. */
+    /** Allows for several fallback providers timing out in turn. */
     static final Duration DEADLINE = Duration.ofMinutes(5);
 
-    /** Of a conversation; older ones are forgotten. */
+    /** The maximum length of the chat history. Older messages are dropped. */
     private static final int MESSAGES_MAX = 20;
 
     private static final int MESSAGE_CHARS_MAX = 8000;
@@ -35,11 +35,11 @@ final class LogAssistantCliCommands {
     private static final CliParameter<String> PATTERN =
             CliParameter.text("--pattern ID", "pattern_id", "Explain this pattern.");
     private static final CliParameter<String> TEXT =
-            CliParameter.text("--text TEXT", "", "Explain this entry; - reads standard input.");
+            CliParameter.text("--text TEXT", "", "Explain this log entry; - reads standard input.");
     private static final CliParameter<String> QUESTION =
-            CliParameter.text("[QUESTION]", "", "Without it, each line of standard input is a question.");
+            CliParameter.text("[QUESTION]", "", "If omitted, each line of standard input is a question.");
     private static final CliParameter<Boolean> PREVIEW =
-            CliParameter.flag("--preview", "preview", "Print what a model would get, and send nothing.");
+            CliParameter.flag("--preview", "preview", "Print the prompt without sending it to a model.");
     private static final List<CliParameter<?>> OPTIONS = List.of(
             CliParameter.text("--analysis ID", "analysis", "The analysis; default: the latest."),
             CliParameter.choice(
@@ -47,7 +47,7 @@ final class LogAssistantCliCommands {
             CliParameter.number("--budget TOKENS", "budget", "Maximum tokens of the prompt; default: 4000."),
             CliParameter.number(
                     "--answer-tokens TOKENS", "answer_tokens", "Maximum tokens of the answer; default: 2048."),
-            CliParameter.flag("--fresh", "fresh", "Ask the model although an answer is cached."),
+            CliParameter.flag("--fresh", "fresh", "Bypass the answer cache."),
             PREVIEW);
 
     private LogAssistantCliCommands() {}
@@ -75,7 +75,7 @@ final class LogAssistantCliCommands {
             return ExitCodes.OK;
         }
         if (run.context().terminal().in()) {
-            run.output().note("Type a question on each line; Ctrl-D ends.");
+            run.output().note("Type a question on each line; press Ctrl-D to exit.");
         }
         InputLineReader input = new InputLineReader(run.context().in(), InputEncoding.of(run));
         List<Value> messages = new ArrayList<>();
@@ -93,33 +93,36 @@ final class LogAssistantCliCommands {
         return ExitCodes.OK;
     }
 
-    /** A long one ends at a line, because half a secret would not be redacted. */
+    /**
+     * Builds a history message. Long text is truncated at a line boundary, because a partial secret would escape
+     * redaction.
+     */
     private static Value message(String role, String text) {
-        String kept = text.length() <= MESSAGE_CHARS_MAX
+        String truncated = text.length() <= MESSAGE_CHARS_MAX
                 ? text
                 : text.substring(0, text.lastIndexOf('\n', MESSAGE_CHARS_MAX) + 1);
-        return new Value.Structure(Map.of("role", new Value.Text(role), "content", new Value.Text(kept)));
+        return new Value.Structure(Map.of("role", new Value.Text(role), "content", new Value.Text(truncated)));
     }
 
-    /** Prints the answer while it arrives, and returns it. */
+    /** Streams the answer to the output, and returns its full text. */
     private static String ask(CliInvocation run, String command, CliRequestBuilder request) {
         CliOutput output = run.output();
         run.addOptionsTo(request);
         String path =
-                "/api/v1/projects/" + LogIngestCliCommands.encoded(run.get(PROJECT)) + command.replace("logs.", "/");
+                "/api/v1/projects/" + LogIngestCliCommands.urlEncode(run.get(PROJECT)) + command.replace("logs.", "/");
         if (run.has(PREVIEW)) {
-            Value result = run.call(command, request.and(run.argumentFields()));
+            Value result = run.call(command, request.merge(run.argumentFields()));
             Value prompt = result.get("prompt");
             output.value(
                     result,
                     prompt.get("system").text() + "\n\n" + prompt.get("message").text());
             return "";
         }
-        Value done = CliHttpClient.events(
+        Value done = CliHttpClient.streamEvents(
                 run, path, request.flag("stream", true), run.deadlineOr(DEADLINE), (type, data) -> {
                     if (!output.isJson()) {
                         String text = type.equals("reset")
-                                ? "\n[The model's answer has broken off.]\n\n"
+                                ? "\n[The model's answer was interrupted.]\n\n"
                                 : data.get("text").textIfAny().orElse("");
                         output.raw(PlainTextFormatter.escaped(text, true).getBytes(StandardCharsets.UTF_8));
                         output.flush();
@@ -132,7 +135,7 @@ final class LogAssistantCliCommands {
                                     + done.get("model").text(),
                             false)
                     + (done.get("cached").flag() ? ", from the cache" : "")
-                    + (done.get("truncated").flag() ? ". The answer is cut; raise --answer-tokens." : "."));
+                    + (done.get("truncated").flag() ? ". The answer was truncated; raise --answer-tokens." : "."));
         }
         return done.get("answer").text();
     }

@@ -26,7 +26,10 @@ final class LogBatchSender {
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** Each of them can store a copy of the batch, as on a server that is slower than the deadline. */
+    /**
+     * Limits resends after an unknown outcome. Each can store a duplicate, for example if the server is slower than the
+     * deadline.
+     */
     private static final int RESENDS_MAX = 3;
 
     private final CliInvocation run;
@@ -36,13 +39,13 @@ final class LogBatchSender {
         this.run = run;
     }
 
-    /** Numbers of lines by their outcome. */
+    /** Returns the line counts by outcome. */
     Map<String, Long> totals() {
         return totals;
     }
 
-    /** Reports a wrong address, project or login at once. */
-    void check() {
+    /** Sends an empty batch to fail fast on a wrong address, project or credentials. */
+    void probe() {
         sendWithBackpressure(List.of());
     }
 
@@ -68,11 +71,11 @@ final class LogBatchSender {
                     resends++;
                     totals.merge("resent", (long) lines.size(), Long::sum);
                     run.output()
-                            .note(e.code() + "; lines that are resent and can be stored twice: " + lines.size());
+                            .note(e.code() + "; lines resent (duplicates are possible): " + lines.size());
                 } else if (isFirst) {
                     run.output().note("waiting: " + e.detail());
                 }
-                PollDelay.of(RETRY_PAUSE);
+                PollDelay.sleep(RETRY_PAUSE);
             }
         }
     }
@@ -92,7 +95,7 @@ final class LogBatchSender {
                 if (isFirst) {
                     run.output().note("waiting: " + e.detail());
                 }
-                PollDelay.of(RETRY_PAUSE);
+                PollDelay.sleep(RETRY_PAUSE);
             }
         }
     }

@@ -11,7 +11,7 @@ import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Map;
 
-/** The commands on the classes of patterns. Stateless. */
+/** The CLI commands for the classification of log patterns. Stateless. */
 final class LogClassificationCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> CATEGORY = CliParameter.choice(
@@ -25,7 +25,7 @@ final class LogClassificationCliCommands {
             "none");
     static final List<String> SEVERITIES = List.of("low", "medium", "high", "critical");
 
-    /** The table of a class's evidence. */
+    /** The table of the rule matches that support a classification. */
     static final Map.Entry<String, TableColumns> EVIDENCE =
             Map.entry("evidence", new TableColumns("rule", "category", "severity", "weight", "matched"));
 
@@ -43,7 +43,7 @@ final class LogClassificationCliCommands {
                                 "infrastructure",
                                 "configuration",
                                 "external"),
-                        severity("class_severity__gte", "At least low, medium, high or critical.")
+                        severity("class_severity__gte", "Minimum severity: low, medium, high or critical.")
                                 .withDefault("low"))
                 .lists(
                         "logs.list_patterns",
@@ -51,11 +51,11 @@ final class LogClassificationCliCommands {
                                 .column("severity", "class_severity")
                                 .column("confidence")
                                 .column("template"));
-        classes.command("test", "Classify a message, and store nothing.", PROJECT)
+        classes.command("test", "Classify a message without storing it.", PROJECT)
                 .with(
-                        CliParameter.content("MESSAGE", "message", "The entry; @FILE, or - for standard input."),
-                        CliParameter.text("--level LEVEL", "level", "Its level; default: the one that it names."),
-                        CliParameter.content("--rules RULES", "text", "Rules instead of the project's, as @FILE."))
+                        CliParameter.content("MESSAGE", "message", "The log entry; @FILE, or - for standard input."),
+                        CliParameter.text("--level LEVEL", "level", "Log level; default: parsed from the message."),
+                        CliParameter.content("--rules RULES", "text", "Rules to use instead of the project's rules, as @FILE."))
                 .calls("logs.classify", LogClassificationCliCommands::print);
         classes.command(
                         "rules",
@@ -82,7 +82,7 @@ final class LogClassificationCliCommands {
         classes.command("undo", "Remove the correction of a pattern.", PROJECT, ID)
                 .calls(
                         "logs.undo_correction",
-                        CliResultPrinter.done(result -> result.get("deleted").flag() ? "OK" : "it has no correction"));
+                        CliResultPrinter.done(result -> result.get("deleted").flag() ? "OK" : "the pattern has no correction"));
         classes.command("corrections", "List the corrections, the latest first.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists(
                         "logs.list_corrections",
@@ -98,7 +98,7 @@ final class LogClassificationCliCommands {
         return CliParameter.choice("--severity NAME", field, description, SEVERITIES.toArray(String[]::new));
     }
 
-    private static int print(CliInvocation run, Value found) {
-        return LogProjectCliCommands.print(run, found, List.of(EVIDENCE));
+    private static int print(CliInvocation run, Value classification) {
+        return LogProjectCliCommands.print(run, classification, List.of(EVIDENCE));
     }
 }

@@ -21,48 +21,48 @@ import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
 
-/** The commands on a project's own log formats. Stateless. */
+/** The CLI commands for a project's custom log formats. Stateless. */
 final class LogFormatCliCommands {
     private static final int SAMPLE_BYTES = 128 << 10;
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
     private static final CliParameter<Path> FILE =
-            CliParameter.file("FILE", "", "The log whose start is parsed, also with gzip; - for standard input.");
+            CliParameter.file("FILE", "", "Log file to sample, optionally gzipped; - for standard input.");
     private static final List<CliParameter<?>> DEFINITION = List.of(
             CliParameter.text(
                     "--pattern PATTERN", "pattern", "Layout of a line, such as '%%{time} [%%{level}] %%{message}'."),
             CliParameter.pairs(
                     "--field ROLE=NAME", "fields", "Field of JSON, logfmt or CSV, such as time=when; can be repeated."),
-            CliParameter.text("--time-layout LAYOUT", "time_layout", "As for strftime; default: detected."),
+            CliParameter.text("--time-layout LAYOUT", "time_layout", "Timestamp layout in strftime syntax; default: auto-detected."),
             CliParameter.text(
-                    "--entry-start PATTERN", "entry_start", "Start of an entry; all other lines continue one."),
+                    "--entry-start PATTERN", "entry_start", "Pattern for the first line of a multiline entry."),
             CliParameter.pairs(
-                    "--level NAME=LEVEL", "levels", "Level name of the log, such as E7=error; can be repeated."));
+                    "--level NAME=LEVEL", "levels", "Map a custom level name, such as E7=error; can be repeated."));
 
     private LogFormatCliCommands() {}
 
     static CliCommandGroup group() {
         CliCommandGroup formats = new CliCommandGroup("formats", "Manage the log formats of a project.");
         formats.command("list", "List the formats in the order in which they are tried.", PROJECT)
-                .calls("logs.list_formats", (run, found) -> {
+                .calls("logs.list_formats", (run, response) -> {
                     new TableColumns("name", "pattern", "fields", "time_layout")
-                            .print(run.output(), found.get("data").elements());
+                            .print(run.output(), response.get("data").elements());
                     return ExitCodes.OK;
                 });
         formats.command("preview", "Show how a log is parsed, optionally with a draft of a format.", PROJECT, FILE)
                 .with(DEFINITION)
                 .with(CliParameter.text("--name NAME", "name", "The format that the draft replaces."))
                 .runs(LogFormatCliCommands::preview);
-        formats.command("set", "Add or replace a format. It applies to later lines.", PROJECT, NAME)
+        formats.command("set", "Add or replace a format. It applies to lines ingested afterwards.", PROJECT, NAME)
                 .with(DEFINITION)
                 .calls("logs.set_format", CliResultPrinter.done("OK"));
         formats.command("show", "Show a format.", PROJECT, NAME).calls("logs.get_format", CliResultPrinter.result());
-        formats.command("delete", "Delete a format. Its records stay.", PROJECT, NAME)
+        formats.command("delete", "Delete a format. Its records are retained.", PROJECT, NAME)
                 .calls("logs.delete_format", CliResultPrinter.done("OK"));
         return formats;
     }
 
     private static int preview(CliInvocation run) throws IOException {
-        Value preview = run.call("logs.preview_format", run.request().text("sample", sample(run)));
+        Value preview = run.call("logs.preview_format", run.request().text("sample", readSample(run)));
         TableColumns entries = new TableColumns("format")
                 .instant("time", "time_ms")
                 .column("level")
@@ -72,7 +72,7 @@ final class LogFormatCliCommands {
         return LogProjectCliCommands.print(run, preview, List.of(Map.entry("entries", entries)));
     }
 
-    private static String sample(CliInvocation run) throws IOException {
+    private static String readSample(CliInvocation run) throws IOException {
         try (InputStream file = new BufferedInputStream(
                 CliValueReader.open(run.get(FILE), run.context().in()))) {
             file.mark(2);
@@ -81,7 +81,7 @@ final class LogFormatCliCommands {
             byte[] start = (isGzip ? new GZIPInputStream(file) : file).readNBytes(SAMPLE_BYTES);
             Charset charset = TextEncoding.of(start).charset();
             String text = new String(start, charset);
-            // The limit can split the last character.
+            // Ignores an invalid last character, because the sample limit can split a UTF-8 sequence.
             int invalid = text.indexOf('\uFFFD');
             if (charset.equals(UTF_8) && invalid >= 0 && invalid < text.length() - 1) {
                 text = new String(start, Charset.forName("windows-1252"));

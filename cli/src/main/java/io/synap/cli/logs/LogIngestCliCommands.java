@@ -32,17 +32,17 @@ import java.util.stream.Collectors;
 /** The commands that ingest lines into a project. Stateless. */
 final class LogIngestCliCommands {
     private static final CliParameter<Path> FILE =
-            CliParameter.file("FILE", "", "A log, or a JSON or CSV export, also with gzip; - for standard input.");
+            CliParameter.file("FILE", "", "A log, or a JSON or CSV export, optionally gzipped; - for standard input.");
     private static final CliParameter<String> NAME =
             CliParameter.text("--name TEXT", "", "Name of the file in the project.");
     private static final CliParameter<Boolean> NO_WAIT =
-            CliParameter.flag("--no-wait", "", "End when the lines are stored, before they are mined.");
+            CliParameter.flag("--no-wait", "", "Return once the lines are stored, without waiting for pattern mining.");
 
-    private static final Duration UPLOAD_TIME = Duration.ofMinutes(30);
+    private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(30);
     private static final int BATCH_LINES_MAX = 5000;
     private static final int BATCH_CHARS_MAX = 256 << 10;
 
-    /** More than the server keeps of a line, so that it counts the line as cut. */
+    /** Exceeds the server's line length limit, so that the server still counts the line as truncated. */
     private static final int LINE_CHARS_MAX = 128 << 10;
 
     private LogIngestCliCommands() {}
@@ -50,7 +50,7 @@ final class LogIngestCliCommands {
     static void addTo(CliCommandGroup logs) {
         logs.command(
                         "upload",
-                        "Upload a log file, and wait until it is mined.",
+                        "Upload a log file, and wait for pattern mining to finish.",
                         LogProjectCliCommands.PROJECT,
                         FILE,
                         NAME,
@@ -58,10 +58,10 @@ final class LogIngestCliCommands {
                 .runs(LogIngestCliCommands::upload);
         logs.command(
                         "send",
-                        "Send the lines of standard input as they come. For a JSON or CSV export, use 'upload'.",
+                        "Stream log lines from standard input. For a JSON or CSV export, use 'upload'.",
                         LogProjectCliCommands.PROJECT)
                 .with(
-                        CliParameter.text("--source ID", "source", "Source under which they count.")
+                        CliParameter.text("--source ID", "source", "Source ID of the lines; default: stdin.")
                                 .withDefault("stdin"),
                         InputEncoding.NAME,
                         LogBatchSender.RETRY_FOR)
@@ -70,22 +70,22 @@ final class LogIngestCliCommands {
 
     private static int upload(CliInvocation run) throws IOException {
         Path file = run.get(FILE);
-        boolean isStandard = file.toString().equals(CliValueReader.STANDARD);
-        long size = !isStandard && Files.isRegularFile(file) ? Files.size(file) : 0;
-        String name = run.find(NAME).orElse(isStandard ? "stdin" : String.valueOf(file.getFileName()));
-        String path = "/api/v1/projects/" + encoded(run.get(LogProjectCliCommands.PROJECT)) + "/files?wait="
-                + !run.has(NO_WAIT) + "&name=" + encoded(name);
+        boolean isStdin = file.toString().equals(CliValueReader.STDIO_NAME);
+        long size = !isStdin && Files.isRegularFile(file) ? Files.size(file) : 0;
+        String name = run.find(NAME).orElse(isStdin ? "stdin" : String.valueOf(file.getFileName()));
+        String path = "/api/v1/projects/" + urlEncode(run.get(LogProjectCliCommands.PROJECT)) + "/files?wait="
+                + !run.has(NO_WAIT) + "&name=" + urlEncode(name);
         Value stored;
         try (InputStream in = CliValueReader.open(file, run.context().in());
                 ProgressBar progress = run.output().progress("upload", size)) {
             BodyPublisher body =
-                    BodyPublishers.ofInputStream(() -> counted(in, size == 0 ? Long.MAX_VALUE : size, progress));
-            // With the length, the server refuses a file that is too large before it is sent.
+                    BodyPublishers.ofInputStream(() -> boundedWithProgress(in, size == 0 ? Long.MAX_VALUE : size, progress));
+            // With a Content-Length, the server can reject an oversized file before it is sent.
             stored = CliHttpClient.upload(
                     run,
                     path,
                     size == 0 ? body : BodyPublishers.fromPublisher(body, size),
-                    run.deadlineOr(UPLOAD_TIME));
+                    run.deadlineOr(UPLOAD_TIMEOUT));
         }
         run.output()
                 .done(
@@ -98,17 +98,19 @@ final class LogIngestCliCommands {
         return ExitCodes.OK;
     }
 
-    static String encoded(String text) {
+    static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** Ends after this many bytes, because a log can grow while it is sent. */
-    private static InputStream counted(InputStream log, long bytes, ProgressBar progress) {
+    /**
+     * Wraps the stream to report progress and to stop after {@code bytes}, because a log can grow during the upload.
+     */
+    private static InputStream boundedWithProgress(InputStream log, long bytes, ProgressBar progress) {
         return new FilterInputStream(log) {
             @Override
             public int read(byte[] to, int start, int length) throws IOException {
-                long left = bytes - progress.done();
-                int count = left == 0 ? -1 : in.read(to, start, (int) Math.min(length, left));
+                long remaining = bytes - progress.done();
+                int count = remaining == 0 ? -1 : in.read(to, start, (int) Math.min(length, remaining));
                 progress.advance(Math.max(0, count));
                 return count;
             }
@@ -121,11 +123,11 @@ final class LogIngestCliCommands {
         InputLineReader input = new InputLineReader(run.context().in(), encoding);
         LogBatchSender sender = new LogBatchSender(run);
         List<String> lines = new ArrayList<>();
-        sender.check();
+        sender.probe();
         try (ProgressBar progress = run.output().progress("send", 0)) {
             long chars = 0;
             for (Optional<byte[]> line = input.nextOrBlank(); line.isPresent(); line = input.nextOrBlank()) {
-                lines.add(text(line.get()));
+                lines.add(decodeLine(line.get()));
                 chars += lines.getLast().length();
                 if (lines.size() == BATCH_LINES_MAX || chars >= BATCH_CHARS_MAX || !input.isReady()) {
                     sender.send(lines);
@@ -143,7 +145,7 @@ final class LogIngestCliCommands {
         totals.forEach(result::number);
         run.output()
                 .done(
-                        result.make(),
+                        result.build(),
                         totals.entrySet().stream()
                                 .filter(each ->
                                         each.getValue() > 0 || each.getKey().equals("accepted"))
@@ -152,8 +154,10 @@ final class LogIngestCliCommands {
         return ExitCodes.OK;
     }
 
-    /** A line that is not UTF-8 is read as windows-1252, as the server does, so that no line ends the command. */
-    private static String text(byte[] line) {
+    /**
+     * Decodes a line. Invalid UTF-8 falls back to windows-1252, as on the server, so that no line aborts the command.
+     */
+    private static String decodeLine(byte[] line) {
         String text = new String(line, StandardCharsets.UTF_8);
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line)) {
             text = new String(line, Charset.forName("windows-1252"));

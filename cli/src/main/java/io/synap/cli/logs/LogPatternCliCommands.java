@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The commands on the patterns of a project. Stateless. */
+/** The CLI commands for a project's log patterns. Stateless. */
 final class LogPatternCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliParameter<Boolean> UNDO = CliParameter.flag("--undo", "", "Do the opposite.");
+    private static final CliParameter<Boolean> UNDO = CliParameter.flag("--undo", "", "Undo an earlier use of this command.");
     private static final CliParameter<Long> VARIABLE = CliParameter.number(
-            "--variable N", "variable", "The variable, counted from 1. Without it, a merge is undone.");
+            "--variable N", "variable", "Index of the variable, starting at 1. If omitted, undoes a merge.");
     private static final CliResultPrinter EDITED = CliResultPrinter.done(
             result -> result.get("applied").flag() ? "OK" : "accepted; a worker has not finished it yet");
 
@@ -29,7 +29,7 @@ final class LogPatternCliCommands {
                 .with(
                         LogReadCliCommands.level("severity__gte"),
                         CliParameter.flag("--ignored", "ignored", "List the ignored patterns."),
-                        CliParameter.text("--order-by FIELD", "order_by", "Such as last_seen_ms; default: count."),
+                        CliParameter.text("--order-by FIELD", "order_by", "Sort field, such as last_seen_ms; default: count."),
                         CliParameter.choice("--order ORDER", "order", "asc or desc.", "asc", "desc"))
                 .lists("logs.list_patterns", new TableColumns("id", "count", "severity", "name", "template"));
         addFind(patterns);
@@ -37,7 +37,7 @@ final class LogPatternCliCommands {
                 .calls("logs.get_pattern", LogPatternCliCommands::print);
         patterns.command(
                         "name",
-                        "Name a pattern; an empty name removes it.",
+                        "Name a pattern; an empty NAME clears the name.",
                         PROJECT,
                         ID,
                         CliParameter.text("NAME", "name", ""))
@@ -57,7 +57,7 @@ final class LogPatternCliCommands {
         patterns.command("split", "Split a pattern by the values of a variable.", PROJECT, ID, VARIABLE, UNDO)
                 .runs(run -> {
                     if (run.has(UNDO) && run.has(VARIABLE)) {
-                        throw run.misused("use either --variable or --undo");
+                        throw run.usageError("use either --variable or --undo");
                     }
                     return EDITED.print(run, run.call(run.has(UNDO) ? "logs.undo_split" : "logs.split_pattern"));
                 });
@@ -76,9 +76,9 @@ final class LogPatternCliCommands {
                         CliParameter.number("--limit N", "limit", "Maximum number of patterns; default: 10."))
                 .calls(
                         "logs.find_patterns",
-                        (run, found) -> LogProjectCliCommands.print(
+                        (run, response) -> LogProjectCliCommands.print(
                                 run,
-                                found,
+                                response,
                                 List.of(Map.entry(
                                         "matches", new TableColumns("id", "score", "count", "name", "template")))));
     }
@@ -95,7 +95,7 @@ final class LogPatternCliCommands {
                                         .column("variable", "index")
                                         .column("count")
                                         .column("distinct")
-                                        .column("top", "top", LogPatternCliCommands::top)),
+                                        .column("top", "top", LogPatternCliCommands::formatTopValues)),
                         Map.entry(
                                 "parts",
                                 new TableColumns()
@@ -107,7 +107,7 @@ final class LogPatternCliCommands {
                                 new TableColumns().instant("time", "time_ms").column("example", "text"))));
     }
 
-    private static Value top(Value values) {
+    private static Value formatTopValues(Value values) {
         return new Value.Text(values.elements().stream()
                 .map(each -> each.get("value").text() + " (" + each.get("count").integer() + ")")
                 .collect(Collectors.joining(", ")));

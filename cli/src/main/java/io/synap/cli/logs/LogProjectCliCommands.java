@@ -15,24 +15,24 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The commands on projects and their files, and the group of all commands on logs. Stateless. */
+/** The {@code logs} command group, including the commands for projects and uploaded files. Stateless. */
 public final class LogProjectCliCommands {
     static final CliParameter<String> PROJECT = CliParameter.text("PROJECT", "project", "");
     static final CliParameter<String> SEARCH =
-            CliParameter.text("--search WORDS", "search", "Only those with all these words.");
+            CliParameter.text("--search WORDS", "search", "Only results that contain all these words.");
     static final CliParameter<Boolean> DELETED =
-            CliParameter.flag("--deleted", "deleted", "List the soft-deleted ones.");
+            CliParameter.flag("--deleted", "deleted", "List soft-deleted items.");
 
     static final CliParameter<Boolean> HARD =
-            CliParameter.flag("--hard", "hard", "Remove it permanently, with all that belongs to it.");
+            CliParameter.flag("--hard", "hard", "Delete permanently, including all associated data.");
     private static final List<CliParameter<?>> SETTINGS = List.of(
             CliParameter.text("--name TEXT", "name", "Display name."),
-            CliParameter.text("--description TEXT", "description", "What it is about."),
-            CliParameter.text("--time-zone ZONE", "time_zone", "Zone of times that have none, such as Europe/Berlin."),
+            CliParameter.text("--description TEXT", "description", "Description of the project."),
+            CliParameter.text("--time-zone ZONE", "time_zone", "Time zone for timestamps without one, such as Europe/Berlin."),
             CliParameter.time("--keep-for TIME", "retention_ms", "Retention time; 0s for no limit."),
             CliParameter.size("--keep-bytes SIZE", "retention_bytes", "Retention size, compressed; 0 for no limit."),
             CliParameter.size(
-                    "--memory-bytes SIZE", "memory_bytes", "Records in memory, with older ones on disk; 0 for all."));
+                    "--memory-bytes SIZE", "memory_bytes", "Memory budget for records; older ones move to disk. 0 keeps all in memory."));
 
     private LogProjectCliCommands() {}
 
@@ -77,7 +77,7 @@ public final class LogProjectCliCommands {
         projects.command("change", "Change the settings of a project.", PROJECT)
                 .with(SETTINGS)
                 .calls("logs.update_project", done("OK"));
-        projects.command("delete", "Soft-delete a project, or remove it.", PROJECT, HARD, ConfirmationPrompt.YES)
+        projects.command("delete", "Soft-delete a project, or delete it permanently with --hard.", PROJECT, HARD, ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
         projects.command("restore", "Restore a soft-deleted project.", PROJECT)
                 .calls("logs.restore_project", done("OK"));
@@ -97,7 +97,7 @@ public final class LogProjectCliCommands {
                 .calls("logs.get_file", result());
         files.command(
                         "delete",
-                        "Soft-delete a file and its records, or remove them.",
+                        "Soft-delete a file and its records, or delete them permanently with --hard.",
                         PROJECT,
                         id,
                         HARD,
@@ -106,8 +106,8 @@ public final class LogProjectCliCommands {
         return files;
     }
 
-    static int delete(CliInvocation run, String command, String what) {
-        if (run.has(HARD) && !ConfirmationPrompt.isConfirmed(run, "Remove " + what + "?")) {
+    static int delete(CliInvocation run, String command, String targetDescription) {
+        if (run.has(HARD) && !ConfirmationPrompt.isConfirmed(run, "Remove " + targetDescription + "?")) {
             return ExitCodes.NEGATIVE;
         }
         return done("OK").print(run, run.call(command));

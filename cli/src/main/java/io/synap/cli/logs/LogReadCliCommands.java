@@ -54,7 +54,7 @@ final class LogReadCliCommands {
         return CliParameter.choice(
                 "--level LEVEL",
                 field,
-                "Only this level and more severe ones.",
+                "Minimum log level.",
                 "trace",
                 "debug",
                 "info",
@@ -64,18 +64,18 @@ final class LogReadCliCommands {
     }
 
     static void addTo(CliCommandGroup logs) {
-        logs.command("read", "Print the latest records, in the order of their arrival.", ANY_PROJECT)
+        logs.command("read", "Print the latest records, in arrival order.", ANY_PROJECT)
                 .with(SELECTION)
                 .with(CliParameter.instant("--to TIME", "to", "End before this time."), CliPageFetcher.LIMIT)
                 .runs(LogReadCliCommands::read);
         logs.command("tail", "Print records as they arrive.", LogProjectCliCommands.PROJECT)
                 .with(SELECTION)
                 .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the record with this cursor."))
-                .with(CliSubscriptionPrinter.ALL)
+                .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .runs(LogReadCliCommands::tail);
     }
 
-    /** The options that select the records of a calculation. {@link #request} reads them. */
+    /** Returns the record filter options that the analysis and export commands share. {@link #request} reads them. */
     static List<CliParameter<?>> filters() {
         return List.of(
                 level("level__gte"),
@@ -88,16 +88,16 @@ final class LogReadCliCommands {
 
     static CliRequestBuilder request(CliInvocation run, Instant now) {
         if (run.has(SINCE) && run.has(FROM)) {
-            throw run.misused("use either --since or --from");
+            throw run.usageError("use either --since or --from");
         }
         CliRequestBuilder filters = where(run);
         run.find(SINCE).ifPresent(ago -> filters.number("from", now.minus(ago).toEpochMilli()));
-        return run.request().and(filters);
+        return run.request().merge(filters);
     }
 
     static CliRequestBuilder where(CliInvocation run) {
         CliRequestBuilder filters = new CliRequestBuilder();
-        // With an operator, the server refuses a field that it does not know.
+        // An explicit operator makes the server reject unknown fields.
         run.find(WHERE)
                 .orElse(Map.of())
                 .forEach((name, value) -> filters.text(name.contains("__") ? name : name + "__eq", value));
@@ -117,7 +117,7 @@ final class LogReadCliCommands {
                 ascending ? print : newestFirst::add);
         newestFirst.reversed().forEach(print);
         output.flush();
-        CliPageFetcher.noteIf(hasMore, output);
+        CliPageFetcher.noteIfTruncated(hasMore, output);
         return ExitCodes.OK;
     }
 
@@ -127,34 +127,34 @@ final class LogReadCliCommands {
         if (run.has(FIRST)) {
             request.text("from", "first");
         }
-        return CliSubscriptionPrinter.follow(run, run.client().events("logs.subscribe", request.make()), event -> {
+        return CliSubscriptionPrinter.follow(run, run.client().events("logs.subscribe", request.build()), event -> {
             boolean isRecord = event.type().equals("log-update");
             if (isRecord) {
                 print(run, output, CliSubscriptionPrinter.valueOf(event), event.get("record"));
             } else if (event.type().equals("gap")) {
-                output.described(
+                output.styledEvent(
                         CliSubscriptionPrinter.valueOf(event),
                         new CliEventLineBuilder(output.style())
                                 .kind("gap")
                                 .word("records are missing here")
                                 .toString());
             } else {
-                CliSubscriptionPrinter.noteOpened(output, event, "following the project; Ctrl-C ends it");
+                CliSubscriptionPrinter.noteOpened(output, event, "following the project; press Ctrl-C to stop");
             }
             output.flush();
             return isRecord;
         });
     }
 
-    static void print(CliInvocation run, CliOutput output, Value whole, Value stored) {
+    static void print(CliInvocation run, CliOutput output, Value jsonOutput, Value stored) {
         if (output.isJson()) {
-            output.event(whole, "");
+            output.event(jsonOutput, "");
             return;
         }
         Value record = stored instanceof Value.Json(var document) ? JsonValueParser.parse(document) : stored;
         String body = record.get("body").text();
         if (run.has(RAW)) {
-            output.event(whole, body);
+            output.event(jsonOutput, body);
             return;
         }
         AnsiStyle style = output.style();
@@ -173,8 +173,8 @@ final class LogReadCliCommands {
                                 ? Value.nothing()
                                 : record.get("project"))
                 .name(record.get("source"))
-                // Further lines are indented, so that none looks like a record.
+                // Continuation lines are indented, so that they cannot be mistaken for records.
                 .word(PlainTextFormatter.escaped(body, true).replace("\n", "\n    "));
-        output.described(whole, line.toString());
+        output.styledEvent(jsonOutput, line.toString());
     }
 }

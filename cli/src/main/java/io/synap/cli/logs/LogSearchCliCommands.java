@@ -16,9 +16,9 @@ import java.util.List;
 /** The commands that use the search index. Stateless. */
 final class LogSearchCliCommands {
     private static final CliParameter<String> QUERY = CliParameter.text(
-            "[QUERY]", "q", "Words, \"a phrase\", start*, field:value, OR, NOT and parentheses; default: all records.");
+            "[QUERY]", "q", "Words, \"a phrase\", prefix*, field:value, OR, NOT and parentheses; default: all records.");
     private static final CliParameter<String> MODE = CliParameter.choice(
-            "--mode MODE", "mode", "text, meaning (the query is a question) or both.", "text", "meaning", "both");
+            "--mode MODE", "mode", "text (full-text search), meaning (semantic search) or both.", "text", "meaning", "both");
     private static final CliParameter<Duration> SINCE =
             CliParameter.time("--since TIME", "last_ms", "Start this long ago, such as 10m.");
     private static final List<CliParameter<?>> RANGE =
@@ -34,18 +34,18 @@ final class LogSearchCliCommands {
     private LogSearchCliCommands() {}
 
     static void addTo(CliCommandGroup logs) {
-        logs.command("search", "Print the latest records that match, in the order of their times.", PROJECT, QUERY)
+        logs.command("search", "Print the latest records that match, in timestamp order.", PROJECT, QUERY)
                 .with(FILTERS)
                 .with(RANGE)
                 .with(PAGE)
-                .runs(run -> records(run, call(run, "logs.search")));
+                .runs(run -> printRecords(run, call(run, "logs.search")));
         logs.command("histogram", "Print a histogram of the matching records over time.", PROJECT, QUERY)
                 .with(FILTERS)
                 .with(RANGE)
                 .with(
-                        CliParameter.time("--step TIME", "step_ms", "The width of a step; default: up to 100 steps."),
+                        CliParameter.time("--step TIME", "step_ms", "Bucket width; default: chosen for up to 100 buckets."),
                         CliParameter.text("--by FIELD", "by", "The field to group by; default: level."))
-                .runs(run -> table(
+                .runs(run -> printTable(
                         run,
                         call(run, "logs.histogram"),
                         "buckets",
@@ -62,21 +62,21 @@ final class LogSearchCliCommands {
                 .with(FILTERS)
                 .with(RANGE)
                 .with(CliParameter.number("-n, --limit N", "limit", "Maximum number of values; default: 10."))
-                .runs(run -> table(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
+                .runs(run -> printTable(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
         logs.command("index", "Show the status of a project's search index.", PROJECT)
                 .calls("logs.index_status", CliResultPrinter.result());
-        logs.add(saved());
+        logs.add(savedSearches());
     }
 
-    private static CliCommandGroup saved() {
+    private static CliCommandGroup savedSearches() {
         CliCommandGroup saved = new CliCommandGroup("searches", "Manage saved searches.");
         List<CliParameter<?>> texts = List.of(
                 CliParameter.text("--name TEXT", "name", "Display name."),
-                CliParameter.text("--description TEXT", "description", "What it finds."));
-        String about = "The arguments of a search, such as {\"q\":\"timeout\",\"last_ms\":3600000}.";
+                CliParameter.text("--description TEXT", "description", "Description of the search."));
+        String queryHelp = "The arguments of a search, such as {\"q\":\"timeout\",\"last_ms\":3600000}.";
         saved.command("list", "List the saved searches of a project.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists("logs.list_searches", new TableColumns("id", "name", "query"));
-        saved.command("create", "Save a search.", PROJECT, ID, CliParameter.json("JSON", "query", about))
+        saved.command("create", "Save a search.", PROJECT, ID, CliParameter.json("JSON", "query", queryHelp))
                 .with(texts)
                 .calls("logs.create_search", CliResultPrinter.done("OK"));
         saved.command("show", "Show a saved search.", PROJECT, ID).calls("logs.get_search", CliResultPrinter.result());
@@ -85,7 +85,7 @@ final class LogSearchCliCommands {
                         "Change a saved search.",
                         PROJECT,
                         ID,
-                        CliParameter.json("--query JSON", "query", about))
+                        CliParameter.json("--query JSON", "query", queryHelp))
                 .with(texts)
                 .calls("logs.update_search", CliResultPrinter.done("OK"));
         saved.command("delete", "Delete a saved search.", PROJECT, ID)
@@ -93,15 +93,15 @@ final class LogSearchCliCommands {
         saved.command("run", "Print the latest records of a saved search.", PROJECT, ID)
                 .with(RANGE)
                 .with(PAGE)
-                .calls("logs.run_search", LogSearchCliCommands::records);
+                .calls("logs.run_search", LogSearchCliCommands::printRecords);
         return saved;
     }
 
     private static Value call(CliInvocation run, String command) {
-        return run.call(command, run.request().and(LogReadCliCommands.where(run)));
+        return run.call(command, run.request().merge(LogReadCliCommands.where(run)));
     }
 
-    private static int records(CliInvocation run, Value page) {
+    private static int printRecords(CliInvocation run, Value page) {
         CliOutput output = run.output();
         page.get("data").elements().reversed().forEach(record -> LogReadCliCommands.print(run, output, record, record));
         output.flush();
@@ -109,23 +109,23 @@ final class LogSearchCliCommands {
                 .get("cursor")
                 .textIfAny()
                 .ifPresent(cursor -> output.note("there may be more: --cursor " + cursor));
-        noteGaps(output, page.get("metadata"));
+        noteIfIncomplete(output, page.get("metadata"));
         return ExitCodes.OK;
     }
 
-    private static int table(CliInvocation run, Value result, String rows, TableColumns columns) {
+    private static int printTable(CliInvocation run, Value result, String rows, TableColumns columns) {
         CliOutput output = run.output();
         if (output.isJson()) {
             return CliResultPrinter.result().print(run, result);
         }
         columns.print(output, result.get(rows).elements());
-        noteGaps(output, result);
+        noteIfIncomplete(output, result);
         return ExitCodes.OK;
     }
 
-    private static void noteGaps(CliOutput output, Value about) {
-        Value index = about.get("index");
-        if (about.get("timed_out").flag()) {
+    private static void noteIfIncomplete(CliOutput output, Value metadata) {
+        Value index = metadata.get("index");
+        if (metadata.get("timed_out").flag()) {
             output.note("the result is partial: the search has reached its time limit");
         }
         index.get("reason")

@@ -7,7 +7,7 @@ import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
 
-/** The commands on the sources of a project. Stateless. */
+/** The CLI commands for a project's log sources. Stateless. */
 final class LogSourceCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliResultPrinter STATE = CliResultPrinter.done(source -> source.get("state")
@@ -50,10 +50,10 @@ final class LogSourceCliCommands {
                         CliParameter.choice(
                                 "--from PLACE",
                                 "from",
-                                "Where a file is read first: beginning or end.",
+                                "Initial read position in the file: beginning or end.",
                                 "beginning",
                                 "end"),
-                        CliParameter.text("--command NAME", "command", "A name in the server's logs.commands."),
+                        CliParameter.text("--command NAME", "command", "Name of a command in the server setting logs.commands."),
                         CliParameter.text("--url URL", "url", "Address to poll."),
                         CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each poll; can be repeated."),
                         CliParameter.time(
@@ -64,8 +64,8 @@ final class LogSourceCliCommands {
         sources.command("stop", "Stop a source.", PROJECT, ID).calls("logs.stop_source", STATE);
         sources.command("start", "Start a source that is stopped, failing or soft-deleted.", PROJECT, ID)
                 .calls("logs.start_source", STATE);
-        sources.command("delete", "Stop and delete a source. Its records stay.", PROJECT, ID)
-                .with(CliParameter.flag("--hard", "hard", "Also remove its position and its counts."))
+        sources.command("delete", "Stop and delete a source. Its records are retained.", PROJECT, ID)
+                .with(CliParameter.flag("--hard", "hard", "Also delete its read position and counters."))
                 .calls("logs.delete_source", CliResultPrinter.done("OK"));
         return sources;
     }

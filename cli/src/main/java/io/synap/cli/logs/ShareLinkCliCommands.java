@@ -15,10 +15,10 @@ import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The commands on share links. Stateless. */
+/** The CLI commands for share links. Stateless. */
 final class ShareLinkCliCommands {
     private static final CliParameter<Boolean> PASSWORD = CliParameter.flag(
-            "--password", "", "Protect it with a password, which is asked for or read from standard input.");
+            "--password", "", "Protect the link with a password, from a prompt or standard input.");
 
     private ShareLinkCliCommands() {}
 
@@ -27,11 +27,11 @@ final class ShareLinkCliCommands {
                 new CliCommandGroup("share", "Manage share links, which show an analysis without a login.");
         shares.command(
                         "create",
-                        "Create a link, and print it once.",
+                        "Create a link and print it. It is not shown again.",
                         PROJECT,
                         CliParameter.text("ANALYSIS", "analysis_id", ""))
                 .with(
-                        CliParameter.text("--name TEXT", "name", "Name in the list, such as for whom it is."),
+                        CliParameter.text("--name TEXT", "name", "Display name, such as the recipient."),
                         CliParameter.time("--expires-in TIME", "expires_in_ms", "TTL of the link. Default: 7d."),
                         CliParameter.number(
                                 "--max-views N", "max_views", "Maximum number of views. Default: no limit."),

@@ -7,7 +7,7 @@ import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
 
-/** The commands on tickets, and on the context for a language model. Stateless. */
+/** The CLI commands for tickets and for LLM context summaries. Stateless. */
 final class TicketCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> SEVERITY = CliParameter.choice(
@@ -23,18 +23,18 @@ final class TicketCliCommands {
     static void addTo(CliCommandGroup logs) {
         logs.command("context", "Show an analysis for a language model, within a token budget.", PROJECT)
                 .with(
-                        CliParameter.text("--analysis ID", "analysis", "Default: the one that was completed last."),
-                        CliParameter.choice("--tier TIER", "tier", "Default: standard.", "minimal", "standard", "full"),
-                        CliParameter.text("--cursor CURSOR", "cursor", "Continue after an earlier answer."))
+                        CliParameter.text("--analysis ID", "analysis", "Analysis ID; default: the last completed analysis."),
+                        CliParameter.choice("--tier TIER", "tier", "Level of detail: minimal, standard or full; default: standard.", "minimal", "standard", "full"),
+                        CliParameter.text("--cursor CURSOR", "cursor", "Cursor from the previous response."))
                 .calls("logs.context", CliResultPrinter.result());
         CliCommandGroup tickets =
                 new CliCommandGroup("tickets", "Manage tickets, which keep a copy of their evidence.");
         tickets.command("create", "Create a ticket.", PROJECT, CliParameter.text("TITLE", "title", ""), SEVERITY)
                 .with(
-                        CliParameter.text("--description TEXT", "description", "What is wrong, and what to do."),
-                        CliParameter.text("--analysis ID", "analysis", "Keep the findings of this analysis."),
-                        CliParameter.texts("--pattern ID", "patterns", "Keep this pattern; can be repeated."),
-                        CliParameter.text("--id ID", "id", "Default: a random one."))
+                        CliParameter.text("--description TEXT", "description", "Description of the problem and the proposed action."),
+                        CliParameter.text("--analysis ID", "analysis", "Attach the findings of this analysis."),
+                        CliParameter.texts("--pattern ID", "patterns", "Attach this pattern; can be repeated."),
+                        CliParameter.text("--id ID", "id", "Ticket ID; default: random."))
                 .calls(
                         "logs.create_ticket",
                         CliResultPrinter.done(ticket -> (ticket.get("created").flag() ? "created" : "exists") + ", id "

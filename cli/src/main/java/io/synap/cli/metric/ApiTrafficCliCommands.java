@@ -13,7 +13,7 @@ import io.synap.client.wire.WireEvent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands on the windows of requests. Stateless. */
+/** The CLI commands for HTTP traffic metrics, which are aggregated in time windows. Stateless. */
 public final class ApiTrafficCliCommands {
     private static final CliParameter<String> PROJECT =
             CliParameter.text("--project ID", "project", "Only this project; by default all that you may read.");
@@ -36,21 +36,21 @@ public final class ApiTrafficCliCommands {
     public static CliCommandGroup group() {
         CliCommandGroup api =
                 new CliCommandGroup("traffic", "Show the traffic, errors and latency of monitored services.");
-        api.command("windows", "List the windows of each endpoint, the newest first.", SIZE)
+        api.command("windows", "List each endpoint's metrics per time window, the newest first.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
-                .lists("monitor.list_metrics", figures(endpoint(new TableColumns().column("start", "windowStart"))));
-        api.command("sum", "Aggregate a range, by default the last hour, as a series and in total.", SIZE)
+                .lists("monitor.list_metrics", withMetricColumns(withEndpointColumns(new TableColumns().column("start", "windowStart"))));
+        api.command("sum", "Aggregate a time range, by default the last hour, as a series and in total.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
-                .calls("monitor.get_aggregate", ApiTrafficCliCommands::printSums);
-        api.command("endpoints", "List the endpoints of a range, by default the last hour, the busiest first.")
+                .calls("monitor.get_aggregate", ApiTrafficCliCommands::printAggregate);
+        api.command("endpoints", "List traffic by endpoint for a time range, by default the last hour, the busiest first.")
                 .with(FILTERS)
                 .with(RANGE)
-                .with(CliParameter.text("--order-by FIELD", "order_by", "Such as p95Latency or errorRate."))
+                .with(CliParameter.text("--order-by FIELD", "order_by", "Sort field, such as p95Latency or errorRate."))
                 .with(CliParameter.choice("--order WORD", "order", "asc or desc.", "asc", "desc"))
-                .lists("monitor.list_endpoints", figures(endpoint(new TableColumns())));
-        api.command("countries", "List the countries of a range, by default the last hour, the busiest first.")
+                .lists("monitor.list_endpoints", withMetricColumns(withEndpointColumns(new TableColumns())));
+        api.command("countries", "List traffic by country for a time range, by default the last hour, the busiest first.")
                 .with(FILTERS)
                 .with(RANGE)
                 .lists(
@@ -60,23 +60,23 @@ public final class ApiTrafficCliCommands {
                                 .column("share"));
         api.command(
                         "status",
-                        "List how many records of each project are in its windows, and how many are not.",
+                        "Show each project's aggregation status: aggregated and skipped records, and lag.",
                         PROJECT)
                 .lists(
                         "monitor.list_status",
                         new TableColumns("project", "folded", "late", "future", "lost_batches", "lag_ms"));
-        api.command("watch", "Print the windows of a minute as they change.")
+        api.command("watch", "Print the one-minute metric windows as they change.")
                 .with(FILTERS)
-                .follows("monitor.subscribe", "watching; Ctrl-C ends it", ApiTrafficCliCommands::describe);
+                .follows("monitor.subscribe", "watching; press Ctrl-C to stop", ApiTrafficCliCommands::describe);
         return api;
     }
 
-    private static TableColumns endpoint(TableColumns before) {
-        return before.column("project").column("service").column("method").column("endpoint");
+    private static TableColumns withEndpointColumns(TableColumns columns) {
+        return columns.column("project").column("service").column("method").column("endpoint");
     }
 
-    private static TableColumns figures(TableColumns before) {
-        return before.column("requests", "trafficCount")
+    private static TableColumns withMetricColumns(TableColumns columns) {
+        return columns.column("requests", "trafficCount")
                 .column("errors", "errorCount")
                 .column("p50", "p50Latency")
                 .column("p95", "p95Latency")
@@ -84,14 +84,14 @@ public final class ApiTrafficCliCommands {
                 .column("quality", "qualityScore");
     }
 
-    private static int printSums(CliInvocation run, Value sums) {
+    private static int printAggregate(CliInvocation run, Value aggregate) {
         if (run.output().isJson()) {
-            return CliResultPrinter.result().print(run, sums);
+            return CliResultPrinter.result().print(run, aggregate);
         }
-        List<Value> rows = new ArrayList<>(sums.get("data").elements());
+        List<Value> rows = new ArrayList<>(aggregate.get("data").elements());
         rows.removeIf(row -> row.get("trafficCount").integer() == 0);
-        rows.add(sums.get("total"));
-        figures(new TableColumns().column("start", "windowStart").column("end", "windowEnd"))
+        rows.add(aggregate.get("total"));
+        withMetricColumns(new TableColumns().column("start", "windowStart").column("end", "windowEnd"))
                 .print(run.output(), rows);
         return ExitCodes.OK;
     }

@@ -1,4 +1,4 @@
-/** The commands that show the windows of HTTP requests. */
+/** The CLI commands for HTTP traffic metrics. */
 @NullMarked
 package io.synap.cli.metric;
 

@@ -8,30 +8,30 @@ public record AnsiStyle(boolean isColored) {
     private static final String ESCAPE = "\u001b[";
 
     public String bold(String text) {
-        return painted("1", text);
+        return applyCode("1", text);
     }
 
     public String faint(String text) {
-        return painted("2", text);
+        return applyCode("2", text);
     }
 
     public String red(String text) {
-        return painted("31", text);
+        return applyCode("31", text);
     }
 
     public String green(String text) {
-        return painted("32", text);
+        return applyCode("32", text);
     }
 
     public String yellow(String text) {
-        return painted("33", text);
+        return applyCode("33", text);
     }
 
     public String cyan(String text) {
-        return painted("36", text);
+        return applyCode("36", text);
     }
 
-    private String painted(String code, String text) {
+    private String applyCode(String code, String text) {
         return isColored && !text.isEmpty() ? ESCAPE + code + "m" + text + ESCAPE + "0m" : text;
     }
 }

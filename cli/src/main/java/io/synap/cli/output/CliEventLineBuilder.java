@@ -18,7 +18,7 @@ public final class CliEventLineBuilder {
     }
 
     /** The line for a gap in a subscription. */
-    public static String missing(AnsiStyle style) {
+    public static String gapLine(AnsiStyle style) {
         return new CliEventLineBuilder(style)
                 .kind("gap")
                 .word("changes are missing here")
@@ -34,7 +34,7 @@ public final class CliEventLineBuilder {
         return this;
     }
 
-    /** Adds what happened. */
+    /** Adds the event type. */
     public CliEventLineBuilder kind(String word) {
         return word(style.yellow(String.format(Locale.ROOT, "%-8s", word)));
     }

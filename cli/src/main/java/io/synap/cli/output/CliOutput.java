@@ -14,7 +14,7 @@ import java.util.Set;
 /**
  * Prints results to standard output, as text or as JSON, and notes to standard error, always in UTF-8. Thread-safe.
  *
- * <p>Everything is flushed at once, except {@link #event}, {@link #described} and {@link #raw}. All methods throw
+ * <p>Output is flushed immediately, except by {@link #event}, {@link #styledEvent} and {@link #raw}. All methods throw
  * {@link UncheckedIOException} if the reader has closed the pipe.
  */
 public final class CliOutput {
@@ -55,63 +55,65 @@ public final class CliOutput {
     /** Prints a result of any type. */
     public void result(Value value) {
         if (isJson()) {
-            line(JsonValueFormatter.of(value));
+            printLine(JsonValueFormatter.of(value));
             return;
         }
         switch (value) {
-            case Value.Structure(var members) -> fields(members);
+            case Value.Structure(var members) -> printFields(members);
             case Value.Sequence(var elements) -> {
                 if (!elements.isEmpty() && elements.stream().allMatch(Value.Structure.class::isInstance)) {
                     rows(columnsOf(elements), elements);
                 } else {
-                    elements.forEach(element -> buffered(shown(PlainTextFormatter.of(element)) + '\n'));
+                    elements.forEach(element -> writeBuffered(escapeForTerminal(PlainTextFormatter.of(element)) + '\n'));
                     flush();
                 }
             }
             case Value.Null() -> {
                 // The exit code shows that there is no value.
             }
-            default -> line(shown(PlainTextFormatter.of(value)));
+            default -> printLine(escapeForTerminal(PlainTextFormatter.of(value)));
         }
     }
 
-    /** Prints one member of the result for people, and all of it as JSON. */
+    /** Prints one member of the result in table format, or the whole result in JSON format. */
     public void number(Value result, String member) {
         value(result, PlainTextFormatter.of(result.get(member)));
     }
 
-    /** Prints a text for people, and the result as JSON. */
+    /** Prints the text in table format, or the result in JSON format. */
     public void value(Value result, String text) {
-        line(isJson() ? JsonValueFormatter.of(result) : shown(text));
+        printLine(isJson() ? JsonValueFormatter.of(result) : escapeForTerminal(text));
     }
 
     /** Prints a table with these columns, or the whole objects as a JSON list. */
     public void rows(List<String> columns, List<Value> rows) {
         if (isJson()) {
-            line(JsonValueFormatter.of(new Value.Sequence(rows)));
+            printLine(JsonValueFormatter.of(new Value.Sequence(rows)));
             return;
         }
-        TableFormatter.lines(columns, rows, settings.style(), settings.width()).forEach(each -> buffered(each + '\n'));
+        TableFormatter.lines(columns, rows, settings.style(), settings.width()).forEach(each -> writeBuffered(each + '\n'));
         flush();
     }
 
-    /** Prints that a command was successful, or its result as JSON. {@code --quiet} suppresses the text. */
+    /** Prints a confirmation message, or the result in JSON format. {@code --quiet} suppresses the message. */
     public void done(Value result, String text) {
         if (isJson()) {
-            line(JsonValueFormatter.of(result));
+            printLine(JsonValueFormatter.of(result));
         } else if (!settings.quiet()) {
-            line(shown(text));
+            printLine(escapeForTerminal(text));
         }
     }
 
-    /** Prints a line for people, or the value as JSON, without a flush. */
+    /** Prints the text in table format, or the value in JSON format, without flushing. */
     public void event(Value value, String text) {
-        buffered((isJson() ? JsonValueFormatter.of(value) : shown(text)) + '\n');
+        writeBuffered((isJson() ? JsonValueFormatter.of(value) : escapeForTerminal(text)) + '\n');
     }
 
-    /** As {@link #event}, for a line with colors whose parts are escaped already, as those of {@link CliEventLineBuilder}. */
-    public void described(Value value, String line) {
-        buffered((isJson() ? JsonValueFormatter.of(value) : line) + '\n');
+    /**
+     * Like {@link #event}, for a colored line that is already escaped, such as one from {@link CliEventLineBuilder}.
+     */
+    public void styledEvent(Value value, String line) {
+        writeBuffered((isJson() ? JsonValueFormatter.of(value) : line) + '\n');
     }
 
     /** Prints bytes unchanged, without a flush. */
@@ -132,9 +134,9 @@ public final class CliOutput {
      *
      * @param total the expected number of steps; 0 if it is unknown
      */
-    public ProgressBar progress(String what, long total) {
+    public ProgressBar progress(String label, long total) {
         return new ProgressBar(
-                what,
+                label,
                 total,
                 settings.quiet() ? OutputStream.nullOutputStream() : err,
                 settings.errStyle(),
@@ -151,10 +153,10 @@ public final class CliOutput {
         flush(out);
     }
 
-    private void fields(Map<String, Value> members) {
+    private void printFields(Map<String, Value> members) {
         List<String[]> pairs = new ArrayList<>();
         flatten("", members, pairs);
-        TableFormatter.pairs(pairs, settings.style(), settings.width()).forEach(each -> buffered(each + '\n'));
+        TableFormatter.pairs(pairs, settings.style(), settings.width()).forEach(each -> writeBuffered(each + '\n'));
         flush();
     }
 
@@ -175,16 +177,16 @@ public final class CliOutput {
         return List.copyOf(columns);
     }
 
-    private String shown(String text) {
+    private String escapeForTerminal(String text) {
         return settings.terminal() ? PlainTextFormatter.escaped(text, true) : text;
     }
 
-    private void line(String text) {
-        buffered(text + '\n');
+    private void printLine(String text) {
+        writeBuffered(text + '\n');
         flush();
     }
 
-    private void buffered(String text) {
+    private void writeBuffered(String text) {
         write(out, text.getBytes(StandardCharsets.UTF_8));
     }
 

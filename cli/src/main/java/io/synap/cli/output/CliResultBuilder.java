@@ -4,7 +4,7 @@ import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Builds an object. Confined to its owner. */
+/** Builds a structured result value for printing. Confined to its owner. */
 public final class CliResultBuilder {
     private final Map<String, Value> members = new LinkedHashMap<>();
 
@@ -26,12 +26,12 @@ public final class CliResultBuilder {
     }
 
     /** Adds all members of another object. */
-    public CliResultBuilder all(Value object) {
+    public CliResultBuilder addAll(Value object) {
         members.putAll(object.members());
         return this;
     }
 
-    public Value make() {
+    public Value build() {
         return new Value.Structure(new LinkedHashMap<>(members));
     }
 }

@@ -2,7 +2,7 @@ package io.synap.cli.output;
 
 /** When to use colors. */
 public enum ColorChoice {
-    /** On a terminal, unless NO_COLOR is set. */
+    /** Uses colors on a terminal, unless NO_COLOR is set. */
     AUTO,
     ALWAYS,
     NEVER

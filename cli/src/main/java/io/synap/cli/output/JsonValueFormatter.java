@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  */
 public final class JsonValueFormatter {
     private static final JsonFactory FACTORY = new JsonFactory();
-    private static final Pattern HIGH_CONTROLS = Pattern.compile("[\\x80-\\x9f]");
+    private static final Pattern C1_CONTROLS = Pattern.compile("[\\x80-\\x9f]");
 
     private JsonValueFormatter() {}
 
@@ -29,11 +29,11 @@ public final class JsonValueFormatter {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        // JSON allows these in a string, but a terminal could interpret them.
-        return HIGH_CONTROLS
+        // JSON allows C1 control characters in strings, but a terminal could interpret them.
+        return C1_CONTROLS
                 .matcher(text.getBuffer())
-                .replaceAll(found -> String.format(
-                        Locale.ROOT, "\\\\u%04X", (int) found.group().charAt(0)));
+                .replaceAll(match -> String.format(
+                        Locale.ROOT, "\\\\u%04X", (int) match.group().charAt(0)));
     }
 
     private static void write(JsonGenerator out, Value value) throws IOException {

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /** Writes values as text. Stateless. */
 public final class PlainTextFormatter {
-    /** The prefix of bytes that are not text. */
+    /** The prefix that marks base64-encoded binary data. */
     public static final String BASE64_MARK = "base64:";
 
     private PlainTextFormatter() {}
@@ -30,8 +30,8 @@ public final class PlainTextFormatter {
     }
 
     /**
-     * Returns text on one line for a table, with escaped control characters, and a dash for an empty value. A text that
-     * starts with the prefix of bytes is itself written as bytes, so different values never look the same.
+     * Formats a single-line table cell, with escaped control characters and a dash for an empty value. Text that starts
+     * with the base64 prefix is itself base64-encoded, so that it cannot be mistaken for binary data.
      */
     public static String cell(Value value) {
         boolean looksLikeBytes = value instanceof Value.Text(var string) && string.startsWith(BASE64_MARK);
@@ -44,8 +44,8 @@ public final class PlainTextFormatter {
         StringBuilder out = new StringBuilder(text.length());
         for (int i = 0; i < text.length(); i++) {
             char each = text.charAt(i);
-            boolean harmless = keepLines && (each == '\n' || each == '\t');
-            if (harmless || !Character.isISOControl(each)) {
+            boolean isAllowedWhitespace = keepLines && (each == '\n' || each == '\t');
+            if (isAllowedWhitespace || !Character.isISOControl(each)) {
                 out.append(each);
             } else {
                 out.append(

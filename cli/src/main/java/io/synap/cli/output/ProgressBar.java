@@ -9,35 +9,35 @@ import java.util.function.LongSupplier;
 
 /** Shows the progress of a long operation: a bar on a terminal, elsewhere one line at the end. Confined to its owner. */
 public final class ProgressBar implements AutoCloseable {
-    private static final long DRAW_NANOS = 100_000_000;
+    private static final long REDRAW_INTERVAL_NANOS = 100_000_000;
     private static final int BAR_CELLS = 30;
 
-    private final String what;
+    private final String label;
     private final long total;
     private final OutputStream err;
     private final AnsiStyle style;
-    private final boolean drawn;
+    private final boolean isTerminal;
     private final LongSupplier nanos;
     private final long startedAt;
     private long done;
-    private long shownAt;
+    private long lastDrawNanos;
 
-    ProgressBar(String what, long total, OutputStream err, AnsiStyle style, boolean drawn, LongSupplier nanos) {
-        this.what = what;
+    ProgressBar(String label, long total, OutputStream err, AnsiStyle style, boolean isTerminal, LongSupplier nanos) {
+        this.label = label;
         this.total = total;
         this.err = err;
         this.style = style;
-        this.drawn = drawn;
+        this.isTerminal = isTerminal;
         this.nanos = nanos;
         this.startedAt = nanos.getAsLong();
-        this.shownAt = startedAt;
+        this.lastDrawNanos = startedAt;
     }
 
-    public void advance(long more) {
-        done += more;
+    public void advance(long steps) {
+        done += steps;
         long now = nanos.getAsLong();
-        if (drawn && now - shownAt >= DRAW_NANOS) {
-            shownAt = now;
+        if (isTerminal && now - lastDrawNanos >= REDRAW_INTERVAL_NANOS) {
+            lastDrawNanos = now;
             write('\r' + line(now) + "\u001b[K");
         }
     }
@@ -49,11 +49,11 @@ public final class ProgressBar implements AutoCloseable {
     /** Prints the summary. */
     @Override
     public void close() {
-        write((drawn ? "\r\u001b[K" : "") + summary(nanos.getAsLong()) + '\n');
+        write((isTerminal ? "\r\u001b[K" : "") + summary(nanos.getAsLong()) + '\n');
     }
 
     private String line(long now) {
-        StringBuilder line = new StringBuilder(what).append("  ");
+        StringBuilder line = new StringBuilder(label).append("  ");
         if (total > 0) {
             int cells = (int) (Math.min(done, total) * BAR_CELLS / total);
             line.append('[').append(style.green("█".repeat(cells))).append(" ".repeat(BAR_CELLS - cells));
@@ -64,17 +64,17 @@ public final class ProgressBar implements AutoCloseable {
             line.append(String.format(Locale.ROOT, "/%,d", total));
         }
         return line.append(String.format(Locale.ROOT, "  %,d/s", rate(now)))
-                .append(left(now))
+                .append(remainingTime(now))
                 .toString();
     }
 
-    private String left(long now) {
+    private String remainingTime(long now) {
         long rate = rate(now);
         return total <= done || rate == 0 ? "" : String.format(Locale.ROOT, "  %,d s left", (total - done) / rate + 1);
     }
 
     private String summary(long now) {
-        return String.format(Locale.ROOT, "%s  %,d in %.1f s", what, done, (now - startedAt) / 1e9);
+        return String.format(Locale.ROOT, "%s  %,d in %.1f s", label, done, (now - startedAt) / 1e9);
     }
 
     private long rate(long now) {

@@ -23,54 +23,54 @@ public final class TableColumns {
     private final List<Column> columns = new ArrayList<>();
     private final List<String> flags = new ArrayList<>();
 
-    /** Begins with members whose names are their headers. */
+    /** Creates a column for each member, with the member's name as its header. */
     public TableColumns(String... members) {
         for (String member : members) {
             column(member);
         }
     }
 
-    /** A member whose name is the header. */
+    /** Adds a column whose header is the member's name. */
     public TableColumns column(String member) {
         return column(member, member);
     }
 
-    /** @param member {@code outer.inner} for a member of an object within */
+    /** Adds a column. @param member the member's name, or {@code outer.inner} for a nested member */
     public TableColumns column(String header, String member) {
         return column(header, member, value -> value);
     }
 
-    /** Milliseconds since 1970, shown as a timestamp in UTC. */
+    /** Adds a column that shows epoch milliseconds as a UTC timestamp. */
     public TableColumns instant(String header, String member) {
         return column(header, member, millis -> millis.isNull() ? millis : new Value.Text(timestamp(millis.integer())));
     }
 
-    /** Milliseconds since 1970 in UTC. */
+    /** Formats epoch milliseconds as an ISO 8601 timestamp in UTC. */
     public static String timestamp(long millis) {
         return TIMESTAMP.format(Instant.ofEpochMilli(millis));
     }
 
-    public TableColumns column(String header, String member, UnaryOperator<Value> shown) {
-        columns.add(new Column(header, member, shown));
+    public TableColumns column(String header, String member, UnaryOperator<Value> formatter) {
+        columns.add(new Column(header, member, formatter));
         return this;
     }
 
-    /** A boolean member, whose column is left out unless it is true in a row. */
+    /** Adds a boolean column that is hidden unless it is true in at least one row. */
     public TableColumns flag(String member) {
         flags.add(member);
         return column(member);
     }
 
     public void print(CliOutput output, List<Value> rows) {
-        List<Value> shown =
+        List<Value> displayRows =
                 output.isJson() ? rows : rows.stream().map(this::row).toList();
         List<String> headers = columns.stream()
                 .map(Column::header)
                 .filter(header -> output.isJson()
                         || !flags.contains(header)
-                        || shown.stream().map(row -> row.get(header)).anyMatch(cell -> !cell.isNull() && cell.flag()))
+                        || displayRows.stream().map(row -> row.get(header)).anyMatch(cell -> !cell.isNull() && cell.flag()))
                 .toList();
-        output.rows(headers, shown);
+        output.rows(headers, displayRows);
     }
 
     private Value row(Value object) {
@@ -83,10 +83,10 @@ public final class TableColumns {
     }
 
     private static Value member(Value object, String path) {
-        Value found = object;
+        Value current = object;
         for (String name : path.split("\\.", -1)) {
-            found = found.isNull() ? found : found.get(name);
+            current = current.isNull() ? current : current.get(name);
         }
-        return found;
+        return current;
     }
 }

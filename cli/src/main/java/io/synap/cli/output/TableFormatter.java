@@ -47,14 +47,14 @@ final class TableFormatter {
 
     /** Returns a line for each name and value. */
     static List<String> pairs(List<String[]> pairs, AnsiStyle style, int width) {
-        int names = 0;
+        int nameWidth = 0;
         for (String[] pair : pairs) {
-            names = Math.max(names, columnsOf(pair[0]));
+            nameWidth = Math.max(nameWidth, displayWidth(pair[0]));
         }
         List<String> lines = new ArrayList<>();
         for (String[] pair : pairs) {
-            int room = width == 0 ? Integer.MAX_VALUE : Math.max(COLUMN_MIN, width - names - GAP.length());
-            lines.add(style.cyan(padded(pair[0], names, false)) + GAP + cut(pair[1], room));
+            int valueWidth = width == 0 ? Integer.MAX_VALUE : Math.max(COLUMN_MIN, width - nameWidth - GAP.length());
+            lines.add(style.cyan(padded(pair[0], nameWidth, false)) + GAP + truncate(pair[1], valueWidth));
         }
         return lines;
     }
@@ -62,15 +62,15 @@ final class TableFormatter {
     private static int[] widths(String[] header, List<String[]> cells, int width) {
         int[] widths = new int[header.length];
         for (int i = 0; i < widths.length; i++) {
-            widths[i] = columnsOf(header[i]);
+            widths[i] = displayWidth(header[i]);
             for (String[] cell : cells) {
-                widths[i] = Math.max(widths[i], columnsOf(cell[i]));
+                widths[i] = Math.max(widths[i], displayWidth(cell[i]));
             }
         }
         if (width > 0) {
-            int all = Arrays.stream(widths).sum() + GAP.length() * (widths.length - 1);
-            while (all > width && shrinkWidest(widths)) {
-                all--;
+            int totalWidth = Arrays.stream(widths).sum() + GAP.length() * (widths.length - 1);
+            while (totalWidth > width && shrinkWidest(widths)) {
+                totalWidth--;
             }
         }
         return widths;
@@ -93,34 +93,34 @@ final class TableFormatter {
     private static String line(String[] cells, int[] widths, boolean[] numeric) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.length; i++) {
-            line.append(i == 0 ? "" : GAP).append(padded(cut(cells[i], widths[i]), widths[i], numeric[i]));
+            line.append(i == 0 ? "" : GAP).append(padded(truncate(cells[i], widths[i]), widths[i], numeric[i]));
         }
         return line.toString().stripTrailing();
     }
 
     private static String padded(String text, int width, boolean right) {
-        String space = " ".repeat(Math.max(0, width - columnsOf(text)));
+        String space = " ".repeat(Math.max(0, width - displayWidth(text)));
         return right ? space + text : text + space;
     }
 
-    static String cut(String text, int width) {
-        if (columnsOf(text) <= width) {
+    static String truncate(String text, int width) {
+        if (displayWidth(text) <= width) {
             return text;
         }
-        StringBuilder kept = new StringBuilder();
+        StringBuilder truncated = new StringBuilder();
         int used = 1;
         for (int point : text.codePoints().toArray()) {
             used += Math.max(0, WCWidth.wcwidth(point));
             if (used > width) {
                 break;
             }
-            kept.appendCodePoint(point);
+            truncated.appendCodePoint(point);
         }
-        return kept.append('…').toString();
+        return truncated.append('…').toString();
     }
 
     /** The width of a text on a terminal. */
-    private static int columnsOf(String text) {
+    private static int displayWidth(String text) {
         int columns = 0;
         for (int i = 0; i < text.length(); i++) {
             char each = text.charAt(i);

@@ -9,7 +9,7 @@ import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.TableColumns;
 import java.util.Set;
 
-/** The commands on the members of rooms. Stateless. */
+/** The CLI commands for room presence. Stateless. */
 public final class PresenceCliCommands {
     private static final Set<String> PRESENCE_EVENTS = Set.of("join", "leave", "presence", "deleted");
 
@@ -31,21 +31,21 @@ public final class PresenceCliCommands {
                 .with(ROOM)
                 .with(CliParameter.text("MEMBER", "member", ""))
                 .with(CliParameter.json("--info JSON", "info", "Information that other members see."))
-                .with(CliSubscriptionPrinter.ALL)
+                .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .runs(run -> CliSubscriptionPrinter.print(
                         run,
                         "presence.join",
                         run.request().flag("watch", true),
-                        "in the room; Ctrl-C ends it",
+                        "in the room; press Ctrl-C to stop",
                         CliEventFormatter::describe));
         presence.command("watch", "Print members that join and leave a room, until interrupted. The room must exist.")
                 .with(ROOM)
-                .with(CliSubscriptionPrinter.ALL)
+                .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .runs(PresenceCliCommands::watch);
         return presence;
     }
 
-    /** Leaves out the events of the room, which the subscription also delivers. */
+    /** Prints only presence events, and skips the room's regular events on the same subscription. */
     private static int watch(CliInvocation run) {
         CliOutput output = run.output();
         return CliSubscriptionPrinter.follow(
@@ -53,15 +53,15 @@ public final class PresenceCliCommands {
                 run.client()
                         .events(
                                 "stream.subscribe",
-                                run.request().flag("presence", true).make()),
+                                run.request().flag("presence", true).build()),
                 event -> {
                     if (event.type().equals("opened")) {
-                        output.note("watching the room; Ctrl-C ends it");
+                        output.note("watching the room; press Ctrl-C to stop");
                     }
                     if (!PRESENCE_EVENTS.contains(event.type())) {
                         return false;
                     }
-                    output.described(
+                    output.styledEvent(
                             CliSubscriptionPrinter.valueOf(event), CliEventFormatter.describe(output.style(), event));
                     output.flush();
                     return true;

@@ -1,4 +1,4 @@
-/** The commands on the members of rooms. */
+/** The CLI commands for room presence. */
 @NullMarked
 package io.synap.cli.presence;
 

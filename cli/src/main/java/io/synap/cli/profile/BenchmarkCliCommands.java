@@ -15,10 +15,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** The commands on the benchmark that is built into the server. Stateless. */
+/** The CLI commands for the server's built-in benchmark. Stateless. */
 public final class BenchmarkCliCommands {
     private static final CliParameter<String> ID =
-            CliParameter.text("[ID]", "id", "A run; by default the latest.").withDefault("latest");
+            CliParameter.text("[ID]", "id", "Run ID; default: the latest run.").withDefault("latest");
 
     private BenchmarkCliCommands() {}
 
@@ -39,7 +39,7 @@ public final class BenchmarkCliCommands {
                         CliParameter.time(
                                 "--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
                         CliParameter.number("--clients COUNT", "clients", "Client threads, up to 8; default 1."),
-                        CliParameter.size("--value-size SIZE", "value_bytes", "Up to 4096 bytes; default 64."))
+                        CliParameter.size("--value-size SIZE", "value_bytes", "Value size, up to 4096 bytes; default 64."))
                 .runs(BenchmarkCliCommands::run);
         group.command("list", "List the last runs.")
                 .calls(
@@ -53,7 +53,7 @@ public final class BenchmarkCliCommands {
                                         .column("clients")
                                         .column("value_bytes")));
         group.command("show", "Show a run.", ID).calls("benchmark.get", BenchmarkCliCommands::print);
-        group.command("report", "Print a run as a web page.", ID).runs(BenchmarkCliCommands::report);
+        group.command("report", "Print the HTML report of a run.", ID).runs(BenchmarkCliCommands::report);
         group.command("cancel", "Cancel a run.", ID).calls("benchmark.cancel", BenchmarkCliCommands::print);
         return group;
     }
@@ -62,7 +62,7 @@ public final class BenchmarkCliCommands {
         Value state = run.call("benchmark.start");
         String id = state.get("id").text();
         while (state.get("status").text().equals("running")) {
-            PollDelay.of(Duration.ofMillis(200));
+            PollDelay.sleep(Duration.ofMillis(200));
             state = run.call("benchmark.get", new CliRequestBuilder().text("id", id));
         }
         var _ = print(run, state);

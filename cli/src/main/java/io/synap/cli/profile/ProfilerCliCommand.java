@@ -18,9 +18,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Lets a server record a profile, writes its flame graph and prints the costliest methods. Stateless. */
+/** Records a profile on the server, writes its flame graph and prints the hottest methods. Stateless. */
 public final class ProfilerCliCommand {
-    /** For the start of the recorder, and for reading the recording. */
+    /** The time allowed beyond the recording itself, to start the recorder and to read the recording. */
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
     private static final CliParameter<Duration> FOR =
@@ -47,8 +47,8 @@ public final class ProfilerCliCommand {
     }
 
     private static int record(CliInvocation run) throws IOException {
-        Path page = writable(run, run.get(OUT));
-        Optional<Path> stacks = run.find(COLLAPSED).map(file -> writable(run, file));
+        Path flameGraphFile = requireWritable(run, run.get(OUT));
+        Optional<Path> stacks = run.find(COLLAPSED).map(file -> requireWritable(run, file));
         CliOutput output = run.output();
         Duration duration = run.get(FOR);
         if (output.showsProgress()) {
@@ -60,11 +60,11 @@ public final class ProfilerCliCommand {
                 "/api/v1/profile?duration_ms=" + duration.toMillis() + "&event=" + run.get(EVENT) + "&collapsed="
                         + stacks.isPresent(),
                 run.deadlineOr(DEADLINE).plus(duration));
-        write(page, profile.get("flame_graph"));
+        write(flameGraphFile, profile.get("flame_graph"));
         if (stacks.isPresent()) {
             write(stacks.get(), profile.get("collapsed"));
         }
-        print(output, profile, page);
+        print(output, profile, flameGraphFile);
         return ExitCodes.OK;
     }
 
@@ -75,27 +75,27 @@ public final class ProfilerCliCommand {
                 new ByteArrayInputStream(text.text().getBytes(StandardCharsets.UTF_8))::transferTo);
     }
 
-    /** A wrong path must not cost the recording. */
-    private static Path writable(CliInvocation run, Path file) {
+    /** Validates an output path up front, so that a bad path does not waste a recording. */
+    private static Path requireWritable(CliInvocation run, Path file) {
         Path folder = file.toAbsolutePath().getParent();
         if (Files.isDirectory(file)
                 || folder == null
                 || !Files.isDirectory(folder)
                 || !Files.isWritable(Files.exists(file) ? file : folder)) {
-            throw run.misused("the file " + file + " cannot be written");
+            throw run.usageError("the file " + file + " cannot be written");
         }
         return file;
     }
 
-    private static void print(CliOutput output, Value profile, Path page) {
+    private static void print(CliOutput output, Value profile, Path flameGraphFile) {
         if (output.isJson()) {
-            CliResultBuilder facts = new CliResultBuilder().text("file", page.toString());
+            CliResultBuilder summary = new CliResultBuilder().text("file", flameGraphFile.toString());
             profile.members().forEach((name, value) -> {
                 if (!name.equals("flame_graph") && !name.equals("collapsed")) {
-                    facts.value(name, value);
+                    summary.value(name, value);
                 }
             });
-            output.result(facts.make());
+            output.result(summary.build());
             return;
         }
         long samples = profile.get("samples").integer();
@@ -107,7 +107,7 @@ public final class ProfilerCliCommand {
                     .column("method")
                     .print(output, profile.get("methods").elements());
         }
-        output.note("wrote " + page + ": " + samples + (samples == 1 ? " sample" : " samples")
+        output.note("wrote " + flameGraphFile + ": " + samples + (samples == 1 ? " sample" : " samples")
                 + (lost == 0 ? "" : ", " + lost + " lost") + (samples == 0 ? "; the server was idle" : ""));
     }
 }

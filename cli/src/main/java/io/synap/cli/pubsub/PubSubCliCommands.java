@@ -12,7 +12,7 @@ import io.synap.cli.output.CliEventLineBuilder;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 
-/** The commands on channels. Stateless. */
+/** The CLI commands for pub/sub channels. Stateless. */
 public final class PubSubCliCommands {
     private static final CliParameter<String> CHANNEL = CliParameter.text("CHANNEL", "channel", "");
 
@@ -45,7 +45,7 @@ public final class PubSubCliCommands {
                         "drop-oldest"))
                 .with(CliParameter.number(
                         "--buffer N", "buffer", "Maximum number of messages that the server buffers."))
-                .follows("pubsub.subscribe", "listening to %s; Ctrl-C ends it", PubSubCliCommands::describe);
+                .follows("pubsub.subscribe", "listening to %s; press Ctrl-C to stop", PubSubCliCommands::describe);
         pubsub.command("channels", "List channels that have subscribers. Subscribers of patterns do not count.")
                 .with(CliParameter.text("[PATTERN]", "match", "A pattern such as orders.*."))
                 .with(CliParameter.number("--limit N", "limit", "Maximum number of channels."))

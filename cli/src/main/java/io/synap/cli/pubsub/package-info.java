@@ -1,4 +1,4 @@
-/** The commands on channels. */
+/** The CLI commands for pub/sub channels. */
 @NullMarked
 package io.synap.cli.pubsub;
 

@@ -26,7 +26,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The commands on queues. Stateless. */
+/** The CLI commands for queues. Stateless. */
 public final class QueueCliCommands {
     static final CliParameter<String> QUEUE = CliParameter.text("QUEUE", "queue", "");
 
@@ -152,8 +152,8 @@ public final class QueueCliCommands {
                 .with(QUEUE, RECEIPTS)
                 .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
                 .with(CliParameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
-                .runs(run -> settle(run, "nack", "given back"));
-        queue.command("reject", "Turn messages into dead letters.", QUEUE, RECEIPTS, ERROR)
+                .runs(run -> settle(run, "nack", "requeued"));
+        queue.command("reject", "Move messages to the dead-letter queue.", QUEUE, RECEIPTS, ERROR)
                 .runs(run -> settle(run, "reject", "rejected"));
         queue.command("extend", "Extend leases.", QUEUE, RECEIPTS)
                 .with(CliParameter.time("--lease TIME", "lease_ms", "New lease duration, starting now, such as 30s.")
@@ -190,7 +190,7 @@ public final class QueueCliCommands {
                 .calls("queue.pause", done("paused"));
         queue.command("resume", "Resume deliveries of a paused queue.", QUEUE).calls("queue.resume", done("resumed"));
         queue.command("delete", "Delete a queue with its messages.", QUEUE)
-                .with(CliParameter.flag("--force", "force", "Also if it is an internal queue of the server."))
+                .with(CliParameter.flag("--force", "force", "Delete the queue even if the server uses it internally."))
                 .calls(
                         "queue.delete",
                         done(result -> "deleted, with " + result.get("messages").integer() + " messages"))
@@ -220,9 +220,9 @@ public final class QueueCliCommands {
         dead.command("stop", "Stop a running redrive. Exit code 1 if there is none.", QUEUE)
                 .calls(
                         "queue.redrivestop",
-                        done(result -> result.get("stopped").flag() ? "stopped" : "there was none")
+                        done(result -> result.get("stopped").flag() ? "stopped" : "no redrive is running")
                                 .okIf(result -> result.get("stopped").flag()));
-        dead.command("remove", "Remove messages by ID, also those that are not dead letters.", QUEUE)
+        dead.command("remove", "Remove messages by ID, even if they are not dead letters.", QUEUE)
                 .with(CliParameter.texts("ID...", "ids", ""))
                 .calls("queue.remove", CliResultPrinter.batch("removed"));
         dead.command("purge", "Remove all dead letters.", QUEUE)
@@ -234,7 +234,7 @@ public final class QueueCliCommands {
 
     private static int publish(CliInvocation run) {
         if (run.has(PAYLOAD) == StdinBatchPublisher.isUsed(run)) {
-            throw run.misused("use either PAYLOAD or one of --batch and --lines");
+            throw run.usageError("use either PAYLOAD or one of --batch and --lines");
         }
         if (StdinBatchPublisher.isUsed(run)) {
             return StdinBatchPublisher.publish(run, "queue.mpublish", "messages", "payload", "messages");
@@ -245,7 +245,9 @@ public final class QueueCliCommands {
         return ExitCodes.OK;
     }
 
-    /** Ends or changes deliveries. If there is only one, its refusal is an error. */
+    /**
+     * Acknowledges, requeues, rejects or extends deliveries. With a single receipt, a refusal is reported as an error.
+     */
     private static int settle(CliInvocation run, String command, String text) {
         List<String> receipts = run.get(RECEIPTS);
         CliRequestBuilder request = run.request();
@@ -274,7 +276,7 @@ public final class QueueCliCommands {
                 addRow(calls.remove(), rows);
             }
             CliRequestBuilder request = new CliRequestBuilder().bytes("queue", name.bytes());
-            calls.add(new StatsCall(name, client.command("queue.stats", request.make())));
+            calls.add(new StatsCall(name, client.command("queue.stats", request.build())));
         }
         calls.forEach(call -> addRow(call, rows));
         QUEUES.print(run.output(), rows);
@@ -286,8 +288,8 @@ public final class QueueCliCommands {
             Value stats = CliInvocation.await(call.stats());
             rows.add(new CliResultBuilder()
                     .value("queue", call.name())
-                    .all(stats)
-                    .make());
+                    .addAll(stats)
+                    .build());
         } catch (SynapClientException e) {
             if (!e.is(ErrorCode.QUEUE_NOT_FOUND)) {
                 throw e;

@@ -37,7 +37,7 @@ final class QueueReceiveCliCommands {
     private static final CliParameter<Long> COUNT =
             CliParameter.number("-n, --count N", "", "Stop after N messages.").withDefault(0L);
     private static final CliParameter<Boolean> FOLLOW = CliParameter.flag(
-            "-f, --follow", "", "Wait for more messages until interrupted, also while the server is down.");
+            "-f, --follow", "", "Wait for more messages until interrupted, and retry while the server is down.");
 
     private static final TableColumns MESSAGES = new TableColumns("receipt", "priority")
             .column("delivery", "delivery_count")
@@ -127,7 +127,7 @@ final class QueueReceiveCliCommands {
         }
         try {
             return CliInvocation.await(
-                            client.within(run.deadline().plus(wait)).command("queue.receive", request.make()))
+                            client.within(run.deadline().plus(wait)).command("queue.receive", request.build()))
                     .get("messages")
                     .elements();
         } catch (SynapClientException e) {
@@ -145,18 +145,18 @@ final class QueueReceiveCliCommands {
             isPrinted = true;
         } finally {
             if (!isPrinted) {
-                // Nobody has read them, so other consumers may receive them at once.
+                // Printing failed, so the messages are released for immediate redelivery.
                 var _ = client.command(
-                        "queue.nack", receipts(messages).flag("release", true).make());
+                        "queue.nack", receipts(messages).flag("release", true).build());
             }
         }
         try {
             long refused = CliInvocation.await(
-                            client.command("queue.ack", receipts(messages).make()))
+                            client.command("queue.ack", receipts(messages).build()))
                     .get("refused")
                     .integer();
             if (refused > 0) {
-                output.note(refused + " could not be acknowledged and will come again; is the lease too short?");
+                output.note(refused + " could not be acknowledged and will be redelivered; is the lease too short?");
             }
         } catch (SynapClientException e) {
             retryOrThrow(e);
@@ -172,7 +172,7 @@ final class QueueReceiveCliCommands {
                                 .toList());
     }
 
-    /** A message on one line: the receipt, repeated delivery, headers and payload. */
+    /** Prints a message on one line: receipt, redelivery count, headers and payload. */
     private void print(Value message) {
         if (run.has(RAW)) {
             printRaw(output, message);
@@ -188,16 +188,16 @@ final class QueueReceiveCliCommands {
             line.detail("redelivered", message.get("redelivered"));
         }
         message.get("headers").members().forEach(line::detail);
-        output.described(message, line.content(message.get("payload")).toString());
+        output.styledEvent(message, line.content(message.get("payload")).toString());
     }
 
-    /** While following, waits for a server that cannot be reached. */
-    private void retryOrThrow(SynapClientException lost) {
-        boolean isTemporary = lost.kind() == ErrorCode.Kind.UNAVAILABLE || lost.kind() == ErrorCode.Kind.INDETERMINATE;
-        if (!isFollowing || !isTemporary || lost.is(ClientFault.INTERRUPTED) || lost.is(ClientFault.CLIENT_CLOSED)) {
-            throw lost;
+    /** Pauses before a retry if the failure is transient and the command is following. Otherwise rethrows it. */
+    private void retryOrThrow(SynapClientException failure) {
+        boolean isTemporary = failure.kind() == ErrorCode.Kind.UNAVAILABLE || failure.kind() == ErrorCode.Kind.INDETERMINATE;
+        if (!isFollowing || !isTemporary || failure.is(ClientFault.INTERRUPTED) || failure.is(ClientFault.CLIENT_CLOSED)) {
+            throw failure;
         }
-        output.note(lost.code() + " " + lost.detail() + "; trying again");
-        PollDelay.of(RETRY_PAUSE);
+        output.note(failure.code() + " " + failure.detail() + "; trying again");
+        PollDelay.sleep(RETRY_PAUSE);
     }
 }

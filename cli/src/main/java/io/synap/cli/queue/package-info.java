@@ -1,4 +1,4 @@
-/** The commands on queues. */
+/** The CLI commands for queues. */
 @NullMarked
 package io.synap.cli.queue;
 

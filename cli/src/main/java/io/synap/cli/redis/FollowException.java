@@ -1,6 +1,6 @@
 package io.synap.cli.redis;
 
-/** Why Synap cannot stay a copy of the source. The message is for the user. */
+/** Thrown when replication from the Redis source cannot continue. The message is shown to the user. */
 final class FollowException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -16,20 +16,20 @@ final class FollowedPrimary implements AutoCloseable {
 
     private static final int SAMPLES_MAX = 100_000;
 
-    /** The primary's offset at a time. */
+    /** The primary's replication offset at a point in time. */
     private record Sample(long offset, long nanos) {}
 
     final PrimaryLink link;
     final ReplicationApplier applier;
 
-    private final Node first;
+    private final Node initialNode;
     private final RedisFollower.Settings settings;
     private final RedisNodeConnections synap;
 
-    /** Those that were not applied at the last poll. */
+    /** The sampled offsets that had not been applied at the last poll, oldest first. */
     private final Deque<Sample> samples = new ArrayDeque<>();
 
-    /** Null while the primary does not answer. */
+    /** The connection that polls the primary; null while the primary is unreachable. */
     private @Nullable Node control;
 
     private long offset;
@@ -41,7 +41,7 @@ final class FollowedPrimary implements AutoCloseable {
             RedisFollower.Settings settings,
             SuspendedExpiry expiry,
             CliOutput output) {
-        this.first = node;
+        this.initialNode = node;
         this.control = node;
         this.settings = settings;
         synap = settings.synap().get();
@@ -49,14 +49,14 @@ final class FollowedPrimary implements AutoCloseable {
         applier = new ReplicationApplier(link, RedisImportTarget.of(synap, true), expiry, ownKeys);
     }
 
-    /** Reads the primary's offset, and passes the connection to a further check. */
+    /** Reads the primary's replication offset, and runs an additional check on the same connection. */
     void poll(Consumer<Node> check) {
         isCurrent = false;
         long now = System.nanoTime();
         try {
             Node node = control != null
                     ? control
-                    : new Node(first.address, settings.source().apply(first.address));
+                    : new Node(initialNode.address, settings.source().apply(initialNode.address));
             control = node;
             Map<String, String> info = node.info("replication");
             if (!"master".equals(info.get("role"))) {
@@ -68,7 +68,8 @@ final class FollowedPrimary implements AutoCloseable {
                 isCurrent = true;
             }
         } catch (SynapClientException e) {
-            // The status shows it. The link stops the import if it cannot reconnect either.
+            // The status line reports the failed poll. The replication link stops the import if it cannot reconnect
+            // either.
             closeControl();
         }
         if (samples.size() < SAMPLES_MAX && (samples.isEmpty() || samples.getLast().offset < offset)) {
@@ -76,23 +77,23 @@ final class FollowedPrimary implements AutoCloseable {
         }
     }
 
-    /** Whether the last poll has read an offset of the followed history. */
+    /** Whether the last poll succeeded and returned the replication ID that is being followed. */
     boolean isCurrent() {
         return isCurrent;
     }
 
-    /** The primary's offset at the last poll that was answered. */
+    /** Returns the primary's replication offset at the last successful poll. */
     long offset() {
         return offset;
     }
 
     long lagBytes() {
-        return Math.max(0, offset - Math.max(applier.applied(), link.snapshotOffset()));
+        return Math.max(0, offset - Math.max(applier.appliedOffset(), link.snapshotOffset()));
     }
 
     /** The age of the oldest command that is not applied, with the precision of the polls. */
     long lagNanos() {
-        while (!samples.isEmpty() && samples.getFirst().offset <= applier.applied()) {
+        while (!samples.isEmpty() && samples.getFirst().offset <= applier.appliedOffset()) {
             samples.removeFirst();
         }
         return samples.isEmpty() ? 0 : System.nanoTime() - samples.getFirst().nanos;

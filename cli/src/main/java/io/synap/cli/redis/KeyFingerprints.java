@@ -10,7 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 
-/** A set of keys, as fingerprints of 128 bits in a mapped file. Confined to its owner. */
+/** An open-addressing hash set of 128-bit key fingerprints in a memory-mapped file. Confined to its owner. */
 final class KeyFingerprints implements AutoCloseable {
 
     private static final long SLOTS_MIN = 1 << 10;
@@ -29,7 +29,7 @@ final class KeyFingerprints implements AutoCloseable {
 
     private MemorySegment map(long bytes) {
         try (FileChannel file = ReplicationSpool.temporaryFile(folder)) {
-            // With the space allocated, a full disk is an exception here and not a fault in the mapping.
+            // Preallocates the file, so that a full disk causes an exception here instead of a fault on a mapped write.
             ByteBuffer zeros = ByteBuffer.allocate((int) SLOTS_MIN * SLOT_BYTES);
             while (file.position() < bytes) {
                 file.write(zeros.clear());
@@ -40,7 +40,7 @@ final class KeyFingerprints implements AutoCloseable {
         }
     }
 
-    /** Returns false if the set has the key. */
+    /** Adds a key. Returns false if it was already present. */
     boolean add(long database, byte[] name) {
         if (count * SLOT_BYTES > table.byteSize() / 4 * 3) {
             grow();
@@ -55,14 +55,14 @@ final class KeyFingerprints implements AutoCloseable {
     /** Linear probing; a first half of 0 marks a free slot. */
     private boolean put(long first, long second) {
         long mask = table.byteSize() - SLOT_BYTES;
-        for (long at = second & mask; ; at = (at + SLOT_BYTES) & mask) {
-            long present = table.get(ValueLayout.JAVA_LONG, at);
+        for (long slotOffset = second & mask; ; slotOffset = (slotOffset + SLOT_BYTES) & mask) {
+            long present = table.get(ValueLayout.JAVA_LONG, slotOffset);
             if (present == 0) {
-                table.set(ValueLayout.JAVA_LONG, at, first);
-                table.set(ValueLayout.JAVA_LONG, at + Long.BYTES, second);
+                table.set(ValueLayout.JAVA_LONG, slotOffset, first);
+                table.set(ValueLayout.JAVA_LONG, slotOffset + Long.BYTES, second);
                 return true;
             }
-            if (present == first && table.get(ValueLayout.JAVA_LONG, at + Long.BYTES) == second) {
+            if (present == first && table.get(ValueLayout.JAVA_LONG, slotOffset + Long.BYTES) == second) {
                 return false;
             }
         }
@@ -73,10 +73,10 @@ final class KeyFingerprints implements AutoCloseable {
         try (Arena _ = arena) {
             arena = Arena.ofConfined();
             table = map(2 * old.byteSize());
-            for (long at = 0; at < old.byteSize(); at += SLOT_BYTES) {
-                long first = old.get(ValueLayout.JAVA_LONG, at);
+            for (long slotOffset = 0; slotOffset < old.byteSize(); slotOffset += SLOT_BYTES) {
+                long first = old.get(ValueLayout.JAVA_LONG, slotOffset);
                 if (first != 0) {
-                    var _ = put(first, old.get(ValueLayout.JAVA_LONG, at + Long.BYTES));
+                    var _ = put(first, old.get(ValueLayout.JAVA_LONG, slotOffset + Long.BYTES));
                 }
             }
         }

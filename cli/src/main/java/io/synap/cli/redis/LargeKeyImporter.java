@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A key that is written in pieces. It has another name until it is complete, and a later import starts it again. Confined to
- * one run. A method that returns a text returns why the key cannot be imported, or nothing.
+ * Imports a large key in chunks. The chunks go to a temporary key that is renamed when it is complete; a resumed import
+ * restarts the key. Confined to one run.
+ *
+ * <p>Methods that return a string return the reason for skipping the key, or an empty string on success.
  */
 final class LargeKeyImporter {
 
@@ -25,8 +27,8 @@ final class LargeKeyImporter {
     private final Node node;
     private final byte[] temporary;
 
-    /** The key exists and stays, so the pieces are only compared with it. */
-    private final boolean isKept;
+    /** Whether the key already exists and must not be replaced, so the chunks are only compared with it. */
+    private final boolean keepsExistingKey;
 
     private final ValueDigest digest = new ValueDigest();
     private final List<List<Object>> commands = new ArrayList<>();
@@ -37,28 +39,31 @@ final class LargeKeyImporter {
     LargeKeyImporter(RedisImportTarget target, ImportedKey key) {
         this.target = target;
         this.key = key;
-        node = target.nodes().of(key.name());
+        node = target.nodes().nodeFor(key.name());
         temporary = temporaryName(key.name());
-        isKept = !target.replaces() && target.has(key);
+        keepsExistingKey = !target.replaces() && target.has(key);
     }
 
-    /** It starts with the name, so that the same rights apply, and is in the same slot, so that RENAME moves no data. */
+    /**
+     * Derives the temporary key's name. It has the real name as a prefix, so the same permissions apply, and the same
+     * hash slot, so RENAME moves no data.
+     */
     private static byte[] temporaryName(byte[] name) {
         int slot = HashSlots.slotOf(name);
         for (int i = 0; ; i++) {
             byte[] suffix = (":importing:" + i).getBytes(StandardCharsets.US_ASCII);
-            byte[] longer = ByteBuffer.allocate(name.length + suffix.length)
+            byte[] candidate = ByteBuffer.allocate(name.length + suffix.length)
                     .put(name)
                     .put(suffix)
                     .array();
-            if (HashSlots.slotOf(longer) == slot) {
-                return longer;
+            if (HashSlots.slotOf(candidate) == slot) {
+                return candidate;
             }
         }
     }
 
     String write(List<RdbValueElement> items) {
-        if (isKept) {
+        if (keepsExistingKey) {
             items.forEach(digest);
             return "";
         }
@@ -68,88 +73,88 @@ final class LargeKeyImporter {
                 hasStarted = true;
             }
         } catch (SynapClientException e) {
-            return RedisImportTarget.refusal(e);
+            return RedisImportTarget.refusalReason(e);
         }
         commands.clear();
-        // Deadlines last, so that they do not split the command that sets the fields.
+        // Field TTLs are added last, so that they do not split the batched HSET.
         items.forEach(this::add);
-        items.forEach(this::addDeadline);
-        String obstacle = commands.stream()
-                .map(target::obstacle)
+        items.forEach(this::addFieldExpiry);
+        String skipReason = commands.stream()
+                .map(target::sizeLimitError)
                 .filter(text -> !text.isEmpty())
                 .findAny()
                 .orElse("");
-        for (int from = 0; from < commands.size() && obstacle.isEmpty(); from += PIPELINE_COMMANDS) {
-            obstacle = execute(commands.subList(from, Math.min(commands.size(), from + PIPELINE_COMMANDS)));
+        for (int from = 0; from < commands.size() && skipReason.isEmpty(); from += PIPELINE_COMMANDS) {
+            skipReason = execute(commands.subList(from, Math.min(commands.size(), from + PIPELINE_COMMANDS)));
         }
-        return obstacle;
+        return skipReason;
     }
 
     private String execute(List<List<Object>> pipeline) {
         pipeline.forEach(node.connection::send);
-        String obstacle = "";
+        String skipReason = "";
         for (List<Object> command : pipeline) {
             try {
                 Value reply = node.connection.receive();
                 hasLostPending |=
                         command.getFirst().equals("XCLAIM") && reply.elements().isEmpty();
             } catch (SynapClientException e) {
-                String refusal = RedisImportTarget.refusal(e);
-                obstacle = obstacle.isEmpty() ? refusal : obstacle;
+                String refusal = RedisImportTarget.refusalReason(e);
+                skipReason = skipReason.isEmpty() ? refusal : skipReason;
             }
         }
-        return obstacle;
+        return skipReason;
     }
 
     private void add(RdbValueElement item) {
         switch (item) {
-            case RdbValueElement.Element element -> extend("RPUSH", element.value());
-            case RdbValueElement.Member member -> extend("SADD", member.name());
+            case RdbValueElement.Element element -> appendArguments("RPUSH", element.value());
+            case RdbValueElement.Member member -> appendArguments("SADD", member.name());
             case RdbValueElement.Scored scored ->
-                extend("ZADD", Double.toString(scored.score()).replace("Infinity", "inf"), scored.name());
-            case RdbValueElement.Field field -> extend("HSET", field.name(), field.value());
+                appendArguments("ZADD", Double.toString(scored.score()).replace("Infinity", "inf"), scored.name());
+            case RdbValueElement.Field field -> appendArguments("HSET", field.name(), field.value());
             case RdbValueElement.Event event -> {
-                command("XADD", temporary, event.id()).addAll(event.fields());
+                addCommand("XADD", temporary, event.id()).addAll(event.fields());
                 hasEvents = true;
             }
-            case RdbValueElement.Counters at
+            case RdbValueElement.Counters part
             when hasEvents ->
-                command("XSETID", temporary, at.last(), "ENTRIESADDED", at.added(), "MAXDELETEDID", at.removed());
-            case RdbValueElement.Counters _ -> command("RESTORE", temporary, 0, DumpPayloadWriter.of(List.of(item)));
-            case RdbValueElement.Group at ->
-                command("XGROUP", "CREATE", temporary, at.name(), at.last(), "ENTRIESREAD", at.read());
-            case RdbValueElement.Reader at -> command("XGROUP", "CREATECONSUMER", temporary, at.group(), at.name());
-            case RdbValueElement.Pending at ->
-                command("XCLAIM", temporary, at.group(), at.reader(), 0, at.id(), "FORCE", "JUSTID")
-                        .addAll(List.of("TIME", at.deliveredAt(), "RETRYCOUNT", at.deliveries()));
+                addCommand("XSETID", temporary, part.last(), "ENTRIESADDED", part.added(), "MAXDELETEDID", part.removed());
+            case RdbValueElement.Counters _ -> addCommand("RESTORE", temporary, 0, DumpPayloadWriter.of(List.of(item)));
+            case RdbValueElement.Group part ->
+                addCommand("XGROUP", "CREATE", temporary, part.name(), part.last(), "ENTRIESREAD", part.read());
+            case RdbValueElement.Reader part -> addCommand("XGROUP", "CREATECONSUMER", temporary, part.group(), part.name());
+            case RdbValueElement.Pending part ->
+                addCommand("XCLAIM", temporary, part.group(), part.reader(), 0, part.id(), "FORCE", "JUSTID")
+                        .addAll(List.of("TIME", part.deliveredAt(), "RETRYCOUNT", part.deliveries()));
             case RdbValueElement.Text _, RdbValueElement.Unsupported _ ->
                 throw new IllegalStateException("not a piece of a collection");
         }
     }
 
-    private void addDeadline(RdbValueElement item) {
+    private void addFieldExpiry(RdbValueElement item) {
         if (item instanceof RdbValueElement.Field field && field.deadline() != 0) {
-            command("HPEXPIREAT", temporary, field.deadline(), "FIELDS", 1, field.name());
+            addCommand("HPEXPIREAT", temporary, field.deadline(), "FIELDS", 1, field.name());
         }
     }
 
-    private void extend(String name, Object... words) {
+    private void appendArguments(String name, Object... words) {
         if (commands.isEmpty() || commands.getLast().size() > COMMAND_WORDS) {
-            command(name, temporary);
+            addCommand(name, temporary);
         }
         commands.getLast().addAll(List.of(words));
     }
 
-    private List<Object> command(Object... words) {
+    private List<Object> addCommand(Object... words) {
         commands.add(new ArrayList<>(List.of(words)));
         return commands.getLast();
     }
 
-    /** Gives the key its deadline and its name. */
+    /** Sets the expiry time and renames the temporary key. If the existing key is kept, only compares the contents. */
     String complete() {
-        if (isKept) {
+        if (keepsExistingKey) {
             node.connection.send(List.of("DUMP", key.name()));
-            return RedisImportTarget.receivesSame(node, digest) ? "" : RedisImportTarget.EXISTS;
+            return RedisImportTarget.receiveAndCompare(node, digest) ? "" : RedisImportTarget.EXISTS;
         }
         try {
             if (key.deadline() != 0) {
@@ -159,11 +164,11 @@ final class LargeKeyImporter {
             return renamed.equals(new Value.Whole(0)) ? RedisImportTarget.EXISTS : "";
         } catch (SynapClientException e) {
             boolean hasExpired = key.deadline() != 0 && e.detail().equals("no such key");
-            return hasExpired ? "" : RedisImportTarget.refusal(e);
+            return hasExpired ? "" : RedisImportTarget.refusalReason(e);
         }
     }
 
-    /** Removes the pieces of a key that was not completed. */
+    /** Deletes the temporary key, if it still exists. */
     void discard() {
         if (hasStarted) {
             var _ = node.connection.call("UNLINK", temporary);

@@ -24,10 +24,13 @@ final class LiveRedisImportSource implements RedisImportSource {
 
     private static final int PAGE_KEYS = 500;
 
-    /** Keys of about this size are asked for together, since Redis keeps the replies in its memory. */
+    /**
+     * The approximate total size of the keys in one DUMP pipeline. It is bounded because Redis buffers the replies in
+     * memory.
+     */
     private static final long GROUP_BYTES = 4 << 20;
 
-    private static final int USUAL_DATABASES = 16;
+    private static final int DATABASES_DEFAULT = 16;
     private static final Pattern RUN_ID = Pattern.compile("run_id:(\\w+)");
     private static final Pattern DATABASE = Pattern.compile("(?m)^db(\\d+):");
 
@@ -38,21 +41,21 @@ final class LiveRedisImportSource implements RedisImportSource {
     private final StringBuilder identity = new StringBuilder();
     private long keyCount;
 
-    /** Redis before 7.0 tells only the remaining time. */
-    private boolean tellsDeadlines;
+    /** Whether the source supports PEXPIRETIME. Redis before 7.0 only reports the remaining TTL. */
+    private boolean supportsExpireTime;
 
     /** @param only the database to read; all if it is empty */
     LiveRedisImportSource(RedisNodeConnections nodes, OptionalLong only) {
         this.nodes = nodes;
         int index = 0;
         for (Node node : nodes.all()) {
-            // Cursors mean something else after a restart.
+            // The run ID is part of the identity, because a restart invalidates SCAN cursors.
             Matcher run =
-                    RUN_ID.matcher(node.ask("INFO", "server").map(Value::text).orElse(""));
+                    RUN_ID.matcher(node.tryCall("INFO", "server").map(Value::text).orElse(""));
             identity.append(run.find() ? run.group(1) : UUID.randomUUID()).append(' ');
-            for (long number : only.isPresent() ? List.of(only.getAsLong()) : numbers(node)) {
+            for (long number : only.isPresent() ? List.of(only.getAsLong()) : databaseNumbers(node)) {
                 node.select(number);
-                keyCount += node.ask("DBSIZE").map(Value::integer).orElse(0L);
+                keyCount += node.tryCall("DBSIZE").map(Value::integer).orElse(0L);
                 databases.add(new Database(index, node, number));
             }
             index++;
@@ -65,13 +68,13 @@ final class LiveRedisImportSource implements RedisImportSource {
         return nodes.missingSlots();
     }
 
-    private static List<Long> numbers(Node node) {
-        return node.ask("INFO", "keyspace")
+    private static List<Long> databaseNumbers(Node node) {
+        return node.tryCall("INFO", "keyspace")
                 .map(info -> DATABASE.matcher(info.text())
                         .results()
-                        .map(found -> Long.parseLong(found.group(1)))
+                        .map(match -> Long.parseLong(match.group(1)))
                         .toList())
-                .orElseGet(() -> LongStream.range(0, USUAL_DATABASES)
+                .orElseGet(() -> LongStream.range(0, DATABASES_DEFAULT)
                         .takeWhile(number -> hasDatabase(node, number))
                         .boxed()
                         .toList());
@@ -84,7 +87,7 @@ final class LiveRedisImportSource implements RedisImportSource {
         } catch (SynapClientException e) {
             if (e.code().equals("NOPERM")) {
                 throw new IllegalArgumentException(
-                        "the user of Redis may use neither INFO nor SELECT; end the URL with /0 to import database 0",
+                        "the Redis user may use neither INFO nor SELECT; end the URL with /0 to import database 0",
                         e);
             }
             if (!RedisNodeConnections.isRefusal(e)) {
@@ -110,43 +113,43 @@ final class LiveRedisImportSource implements RedisImportSource {
     }
 
     @Override
-    public void read(String position, RedisImporter into) {
+    public void read(String position, RedisImporter importer) {
         String[] start = (position.isEmpty() ? "0 0 0" : position).split(" ", -1);
         if (position.isEmpty()) {
-            readLibraries(into);
+            readLibraries(importer);
         }
         for (Database each : databases) {
             int order = Integer.compare(each.index, Integer.parseInt(start[0]));
             order = order != 0 ? order : Long.compare(each.number, Long.parseLong(start[1]));
             if (order >= 0) {
-                scan(each, order == 0 ? start[2] : "0", into);
+                scan(each, order == 0 ? start[2] : "0", importer);
             }
         }
     }
 
-    private void readLibraries(RedisImporter into) {
+    private void readLibraries(RedisImporter importer) {
         try {
             byte[] payload = bytes(nodes.first().connection.call("FUNCTION", "DUMP"));
-            RdbDumpPayload.readLibraries(payload, STRING_BYTES_MAX).forEach(into::library);
+            RdbDumpPayload.readLibraries(payload, STRING_BYTES_MAX).forEach(importer::importLibrary);
         } catch (RdbException e) {
-            into.note("functions are not imported: " + e.getMessage());
+            importer.note("functions are not imported: " + e.getMessage());
         } catch (SynapClientException e) {
             if (!RedisNodeConnections.isRefusal(e)) {
                 throw e;
             }
             // Redis before 7.0 has no functions.
             if (!e.detail().startsWith("unknown command")) {
-                into.note("functions, if there are any, are not imported: " + e.detail());
+                importer.note("functions, if there are any, are not imported: " + e.detail());
             }
         }
     }
 
-    private void scan(Database database, String first, RedisImporter into) {
+    private void scan(Database database, String first, RedisImporter importer) {
         database.node.select(database.number);
         String cursor = first;
         do {
             String position = database.index + " " + database.number + " " + cursor;
-            into.reached(() -> position);
+            importer.reached(() -> position);
             List<Value> page = database.node
                     .connection
                     .call("SCAN", cursor, "COUNT", PAGE_KEYS)
@@ -157,23 +160,23 @@ final class LiveRedisImportSource implements RedisImportSource {
                     page.get(1).elements().stream()
                             .map(LiveRedisImportSource::bytes)
                             .toList(),
-                    into);
+                    importer);
         } while (!cursor.equals("0"));
     }
 
-    private void readPage(Database database, List<byte[]> names, RedisImporter into) {
+    private void readPage(Database database, List<byte[]> names, RedisImporter importer) {
         CliRespConnection redis = database.node.connection;
-        if (!tellsDeadlines && !names.isEmpty()) {
-            tellsDeadlines = database.node.ask("PEXPIRETIME", names.getFirst()).isPresent();
+        if (!supportsExpireTime && !names.isEmpty()) {
+            supportsExpireTime = database.node.tryCall("PEXPIRETIME", names.getFirst()).isPresent();
         }
         for (byte[] name : names) {
-            redis.send(List.of(tellsDeadlines ? "PEXPIRETIME" : "PTTL", name));
+            redis.send(List.of(supportsExpireTime ? "PEXPIRETIME" : "PTTL", name));
             redis.send(List.of("MEMORY", "USAGE", name));
         }
         List<List<ImportedKey>> groups = new ArrayList<>();
         long bytes = GROUP_BYTES;
         for (byte[] name : names) {
-            ImportedKey key = key(database, name, into);
+            ImportedKey key = receiveExpiry(database, name, importer);
             long size = RedisNodeConnections.unlessRefused(redis::receive)
                     .filter(value -> !value.isNull())
                     .map(Value::integer)
@@ -189,20 +192,23 @@ final class LiveRedisImportSource implements RedisImportSource {
         }
         for (List<ImportedKey> group : groups) {
             group.forEach(key -> redis.send(List.of("DUMP", key.name())));
-            group.forEach(key -> into.key(key, items -> receiveValue(redis, items)));
+            group.forEach(key -> importer.importKey(key, items -> receiveValue(redis, items)));
         }
     }
 
-    /** Receives the deadline of a key; null if Redis refuses that. */
-    private @Nullable ImportedKey key(Database database, byte[] name, RedisImporter into) {
+    /**
+     * Receives the reply with a key's expiry time. If Redis refuses the command, reports the key as skipped and returns
+     * null.
+     */
+    private @Nullable ImportedKey receiveExpiry(Database database, byte[] name, RedisImporter importer) {
         try {
             long time = database.node.connection.receive().integer();
-            long deadline = tellsDeadlines || time < 0 ? time : System.currentTimeMillis() + time;
-            // -1 stands for no deadline, and -2 for a key that is gone.
+            long deadline = supportsExpireTime || time < 0 ? time : System.currentTimeMillis() + time;
+            // -1 means no TTL, and -2 means that the key no longer exists.
             return new ImportedKey(database.number, name, deadline == -1 ? 0 : Math.max(1, deadline));
         } catch (SynapClientException e) {
             RdbValueElement refusal = refusal(e);
-            into.key(new ImportedKey(database.number, name, 0), items -> items.accept(refusal));
+            importer.importKey(new ImportedKey(database.number, name, 0), items -> items.accept(refusal));
             return null;
         }
     }

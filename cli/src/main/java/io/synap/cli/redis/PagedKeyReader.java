@@ -17,13 +17,13 @@ final class PagedKeyReader {
     private static final long PAGE_BYTES = 2 << 20;
     private static final int PAGE_ITEMS_MAX = 1000;
 
-    /** The pending entries of one group are held in memory, at about this cost each. */
+    /** The estimated heap cost of a pending entry. All pending entries of a consumer group are held in memory. */
     private static final int PENDING_BYTES = 512;
 
     private final CliRespConnection synap;
     private final byte[] name;
     private final Consumer<RdbValueElement> items;
-    private int count = 1;
+    private int pageSize = 1;
     private long pageBytes;
 
     PagedKeyReader(CliRespConnection synap, byte[] name, Consumer<RdbValueElement> items) {
@@ -40,11 +40,11 @@ final class PagedKeyReader {
                     emit(new RdbValueElement.Text(bytes(text)));
                 }
             }
-            case "list" -> ranges(false);
-            case "zset" -> ranges(true);
+            case "list" -> readRanges(false);
+            case "zset" -> readRanges(true);
             case "set" -> scan("SSCAN", page -> page.forEach(each -> emit(new RdbValueElement.Member(bytes(each)))));
-            case "hash" -> scan("HSCAN", this::fields);
-            case "stream" -> stream();
+            case "hash" -> scan("HSCAN", this::emitHashFields);
+            case "stream" -> readStream();
             default -> {
                 // The key is gone.
             }
@@ -57,18 +57,18 @@ final class PagedKeyReader {
     }
 
     /** The number of items for the next page, from the size of the last one. */
-    private int nextCount() {
-        count = Math.clamp(count * PAGE_BYTES / Math.max(1, pageBytes), 1, Math.min(2 * count, PAGE_ITEMS_MAX));
+    private int nextPageSize() {
+        pageSize = Math.clamp(pageSize * PAGE_BYTES / Math.max(1, pageBytes), 1, Math.min(2 * pageSize, PAGE_ITEMS_MAX));
         pageBytes = 0;
-        return count;
+        return pageSize;
     }
 
-    private void ranges(boolean hasScores) {
+    private void readRanges(boolean hasScores) {
         int step = hasScores ? 2 : 1;
         List<Value> page;
         long from = 0;
         do {
-            long to = from + nextCount() - 1;
+            long to = from + nextPageSize() - 1;
             page = (hasScores
                             ? synap.call("ZRANGE", name, from, to, "WITHSCORES")
                             : synap.call("LRANGE", name, from, to))
@@ -90,7 +90,7 @@ final class PagedKeyReader {
         String cursor = "0";
         do {
             List<Value> reply =
-                    synap.call(command, name, cursor, "COUNT", nextCount()).elements();
+                    synap.call(command, name, cursor, "COUNT", nextPageSize()).elements();
             cursor = reply.get(0).text();
             if (!reply.get(1).elements().isEmpty()) {
                 pages.accept(reply.get(1).elements());
@@ -98,14 +98,14 @@ final class PagedKeyReader {
         } while (!cursor.equals("0"));
     }
 
-    private void fields(List<Value> page) {
+    private void emitHashFields(List<Value> page) {
         List<Object> command = new ArrayList<>(List.of("HPEXPIRETIME", name, "FIELDS", page.size() / 2));
         for (int i = 0; i < page.size(); i += 2) {
             command.add(page.get(i).text());
         }
         List<Value> deadlines = synap.call(command.toArray()).elements();
         for (int i = 0; i < page.size(); i += 2) {
-            // -1 stands for no deadline, and -2 for a field that has expired.
+            // -1 means no TTL, and -2 means that the field has expired.
             long deadline = deadlines.get(i / 2).integer();
             if (deadline != -2) {
                 emit(new RdbValueElement.Field(bytes(page.get(i)), bytes(page.get(i + 1)), Math.max(0, deadline)));
@@ -113,13 +113,16 @@ final class PagedKeyReader {
         }
     }
 
-    /** The groups are read before the last id, so that none is ahead of the events. Later events are left out. */
-    private void stream() {
+    /**
+     * Reads a stream. Consumer groups are read before the last ID, so that no group is ahead of the exported events.
+     * Later events are omitted.
+     */
+    private void readStream() {
         List<Value> groups = synap.call("XINFO", "GROUPS", name).elements();
         Map<String, Value> info = pairs(synap.call("XINFO", "STREAM", name));
         Value last = field(info, "last-generated-id");
         for (String from = "-"; !from.equals("(" + last.text()); ) {
-            List<Value> page = synap.call("XRANGE", name, from, last.text(), "COUNT", nextCount())
+            List<Value> page = synap.call("XRANGE", name, from, last.text(), "COUNT", nextPageSize())
                     .elements();
             for (Value event : page) {
                 List<Value> fields = event.elements().get(1).elements();
@@ -131,10 +134,10 @@ final class PagedKeyReader {
         }
         emit(new RdbValueElement.Counters(
                 id(last), field(info, "entries-added").integer(), id(field(info, "max-deleted-entry-id"))));
-        groups.forEach(group -> group(pairs(group), last.text()));
+        groups.forEach(group -> readConsumerGroup(pairs(group), last.text()));
     }
 
-    private void group(Map<String, Value> info, String last) {
+    private void readConsumerGroup(Map<String, Value> info, String last) {
         byte[] group = bytes(field(info, "name"));
         long pendingMax = Runtime.getRuntime().maxMemory() / PENDING_BYTES;
         if (field(info, "pending").integer() > pendingMax) {
@@ -143,12 +146,12 @@ final class PagedKeyReader {
         Value read = field(info, "entries-read");
         Value delivered = field(info, "last-delivered-id");
         emit(new RdbValueElement.Group(group, id(delivered), read.isNull() ? -1 : read.integer()));
-        Map<String, List<RdbValueElement>> byReader = new LinkedHashMap<>();
+        Map<String, List<RdbValueElement>> byConsumer = new LinkedHashMap<>();
         for (Value each : synap.call("XINFO", "CONSUMERS", name, group).elements()) {
             Map<String, Value> consumer = pairs(each);
             Value reader = field(consumer, "name");
-            RdbValueElement first = new RdbValueElement.Reader(group, bytes(reader), ago(field(consumer, "idle")));
-            byReader.put(reader.text(), new ArrayList<>(List.of(first)));
+            RdbValueElement first = new RdbValueElement.Reader(group, bytes(reader), idleToTimestamp(field(consumer, "idle")));
+            byConsumer.put(reader.text(), new ArrayList<>(List.of(first)));
         }
         for (String from = "-"; !from.equals("(" + last); ) {
             List<Value> page = synap.call("XPENDING", name, group, from, last, PAGE_ITEMS_MAX)
@@ -157,23 +160,23 @@ final class PagedKeyReader {
                 List<Value> entry = each.elements();
                 Value holder = entry.get(1).isNull() ? new Value.Text("") : entry.get(1);
                 byte[] reader = bytes(holder);
-                byReader.computeIfAbsent(
+                byConsumer.computeIfAbsent(
                                 holder.text(),
                                 _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(group, reader, 0))))
                         .add(new RdbValueElement.Pending(
                                 group,
                                 reader,
                                 id(entry.get(0)),
-                                ago(entry.get(2)),
+                                idleToTimestamp(entry.get(2)),
                                 entry.get(3).integer()));
             }
             from = "("
                     + (page.isEmpty() ? last : page.getLast().elements().get(0).text());
         }
-        byReader.values().forEach(all -> all.forEach(items));
+        byConsumer.values().forEach(all -> all.forEach(items));
     }
 
-    private static long ago(Value millis) {
+    private static long idleToTimestamp(Value millis) {
         return System.currentTimeMillis() - millis.integer();
     }
 

@@ -30,7 +30,7 @@ final class PrimaryLink implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(250);
 
     /** The default of {@code repl-timeout}. A primary sends PING every 10 seconds. */
-    private static final Duration SILENCE_MAX = Duration.ofMinutes(1);
+    private static final Duration REPLICATION_TIMEOUT = Duration.ofMinutes(1);
 
     private static final int BUFFER_BYTES = 64 * 1024;
     private static final String DISKLESS = "$EOF:";
@@ -43,9 +43,9 @@ final class PrimaryLink implements AutoCloseable {
     private final CliOutput output;
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private final Semaphore closing = new Semaphore(0);
-    private long received;
+    private long receivedOffset;
     private long acknowledgedAt = System.nanoTime() - TICK.toNanos();
-    private volatile @Nullable CliRespConnection open;
+    private volatile @Nullable CliRespConnection connection;
     private volatile String replicationId = "";
     private volatile long snapshotOffset;
     private volatile boolean isClosed;
@@ -59,7 +59,7 @@ final class PrimaryLink implements AutoCloseable {
         commands = new ReplicationSpool(settings.spoolFolder(), half);
     }
 
-    /** The history that the offsets belong to. */
+    /** Returns the primary's replication ID, which the offsets refer to. */
     String replicationId() {
         return replicationId;
     }
@@ -69,15 +69,15 @@ final class PrimaryLink implements AutoCloseable {
         return snapshotOffset;
     }
 
-    /** Ends only with an exception, also after {@link #close}. */
+    /** Receives the snapshot and then the command stream. Terminates with an exception, even after {@link #close}. */
     void run() throws IOException, InterruptedException {
         CliRespConnection primary;
         try {
             primary = connect();
             String[] reply = resync(primary, "?", -1);
             replicationId = reply[1];
-            received = Long.parseLong(reply[2]);
-            snapshotOffset = received;
+            receivedOffset = Long.parseLong(reply[2]);
+            snapshotOffset = receivedOffset;
             receiveSnapshot(primary);
         } catch (SynapClientException e) {
             throw new FollowException(
@@ -96,7 +96,7 @@ final class PrimaryLink implements AutoCloseable {
 
     private CliRespConnection connect() throws EOFException {
         CliRespConnection primary = settings.source().apply(address);
-        open = primary;
+        connection = primary;
         if (isClosed) {
             primary.close();
             throw new EOFException();
@@ -117,14 +117,14 @@ final class PrimaryLink implements AutoCloseable {
         String head = primary.receiveLine();
         boolean isDiskless = head.startsWith(DISKLESS);
         String mark = isDiskless ? head.substring(DISKLESS.length()) : "";
-        long left = isDiskless ? Long.MAX_VALUE : Long.parseLong(head.substring(1));
+        long remaining = isDiskless ? Long.MAX_VALUE : Long.parseLong(head.substring(1));
         String tail = "";
-        while (left > 0 && !(isDiskless && tail.equals(mark))) {
-            int read = primary.receiveBytes(buffer, (int) Math.min(buffer.length, left), settings.deadline());
+        while (remaining > 0 && !(isDiskless && tail.equals(mark))) {
+            int read = primary.receiveBytes(buffer, (int) Math.min(buffer.length, remaining), settings.deadline());
             if (read == 0) {
                 throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
             }
-            left -= read;
+            remaining -= read;
             int last = Math.min(read, mark.length());
             tail += new String(buffer, read - last, last, StandardCharsets.ISO_8859_1);
             tail = tail.substring(Math.max(0, tail.length() - mark.length()));
@@ -136,22 +136,25 @@ final class PrimaryLink implements AutoCloseable {
     }
 
     private void receiveCommands(CliRespConnection primary) throws IOException {
-        long heardAt = System.nanoTime();
-        while (System.nanoTime() - heardAt < SILENCE_MAX.toNanos()) {
+        long lastReceiveNanos = System.nanoTime();
+        while (System.nanoTime() - lastReceiveNanos < REPLICATION_TIMEOUT.toNanos()) {
             acknowledge(primary);
             ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, primary.receiveBytes(buffer, buffer.length, TICK));
             while (bytes.hasRemaining()) {
                 int before = bytes.position();
                 commands.offer(bytes, TICK);
-                received += bytes.position() - before;
-                heardAt = System.nanoTime();
+                receivedOffset += bytes.position() - before;
+                lastReceiveNanos = System.nanoTime();
                 acknowledge(primary);
             }
         }
         throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
     }
 
-    /** It also answers REPLCONF GETACK, since the offset is always the same. */
+    /**
+     * Sends REPLCONF ACK at most once per tick. This also satisfies REPLCONF GETACK, because the reported offset is
+     * constant.
+     */
     private void acknowledge(CliRespConnection primary) {
         if (System.nanoTime() - acknowledgedAt >= TICK.toNanos()) {
             primary.send(List.of("REPLCONF", "ACK", 0));
@@ -168,17 +171,17 @@ final class PrimaryLink implements AutoCloseable {
                 && System.nanoTime() - start < settings.deadline().toNanos()) {
             try {
                 CliRespConnection primary = connect();
-                String[] reply = resync(primary, replicationId, received + 1);
+                String[] reply = resync(primary, replicationId, receivedOffset + 1);
                 if (!reply[0].equals("+CONTINUE")) {
-                    throw new FollowException("Redis at " + address + " cannot continue at offset " + received
+                    throw new FollowException("Redis at " + address + " cannot continue at offset " + receivedOffset
                             + ": it has restarted, or its repl-backlog-size is too small for the interruption");
                 }
                 replicationId = reply.length > 1 ? reply[1] : replicationId;
-                output.note("reconnected to " + address + " with a partial resync at offset " + received);
+                output.note("reconnected to " + address + " with a partial resync at offset " + receivedOffset);
                 return primary;
             } catch (SynapClientException e) {
                 last = e;
-                Objects.requireNonNull(open).close();
+                Objects.requireNonNull(connection).close();
             }
         }
         throw new FollowException("the connection to Redis at " + address + " is lost: " + last.detail(), last);
@@ -188,7 +191,7 @@ final class PrimaryLink implements AutoCloseable {
     public void close() {
         isClosed = true;
         closing.release();
-        Optional.ofNullable(open).ifPresent(CliRespConnection::close);
+        Optional.ofNullable(connection).ifPresent(CliRespConnection::close);
         snapshot.close();
         commands.close();
     }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A command in the replication stream. Its words can be replaced. Confined to one thread. */
+/** A command in the replication stream. Its arguments are mutable. Confined to one thread. */
 record PropagatedCommand(List<byte[]> words, long bytes) {
 
     private static final long BYTES_MAX = RedisImportSource.STRING_BYTES_MAX + (1L << 20);
@@ -15,11 +15,11 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
 
     /** Reads an array of bulk strings, the only form that a primary sends. */
     static PropagatedCommand read(InputStream in) throws IOException {
-        long count = length(in, '*');
+        long count = readLength(in, '*');
         long bytes = headBytes(count);
         List<byte[]> words = new ArrayList<>();
         for (long i = 0; i < count; i++) {
-            long length = length(in, '$');
+            long length = readLength(in, '$');
             bytes += headBytes(length) + length + 2;
             if (bytes > BYTES_MAX) {
                 throw new FollowException("Redis has executed a command of more than " + BYTES_MAX + " bytes");
@@ -33,7 +33,7 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
         return new PropagatedCommand(words, bytes);
     }
 
-    private static long length(InputStream in, char kind) throws IOException {
+    private static long readLength(InputStream in, char kind) throws IOException {
         if (in.read() != kind) {
             throw malformed();
         }
@@ -61,7 +61,7 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
         return word(0);
     }
 
-    /** In upper case; empty if there is no such word. */
+    /** Returns the argument at this index in upper case, or an empty string if there is none. */
     String word(int index) {
         return index < words.size()
                 ? new String(words.get(index), StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT)
@@ -80,7 +80,7 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
         return word.toString().getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The first key; for a command without keys, another word. */
+    /** Returns the first key. For a command without keys, returns an arbitrary argument. */
     byte[] key() {
         int index = switch (name()) {
             case "XGROUP", "BITOP", "MSETEX" -> 2;
@@ -89,7 +89,10 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
         return words.get(Math.min(index, words.size() - 1));
     }
 
-    /** A primary replaces approximate trimming with its exact result, but keeps LIMIT, which only a replica accepts then. */
+    /**
+     * Removes LIMIT from XADD or XTRIM. A primary rewrites approximate trimming as exact trimming but keeps LIMIT, a
+     * combination that only replicas accept.
+     */
     void removeTrimLimit() {
         int at = word(2).equals("NOMKSTREAM") ? 3 : 2;
         if (word(at).matches("MAXLEN|MINID") && word(at + 1).equals("=")) {

@@ -15,10 +15,13 @@ import java.util.Optional;
 /** Writes the keys and libraries of all shard groups to an RDB file. Confined to one run. */
 final class RdbExporter {
 
-    /** Keys of about this size are requested in one pipeline. DUMP of a larger room would block its shard for too long. */
+    /**
+     * The approximate total size of the keys in one pipeline. Larger rooms are paged, because DUMP would block their
+     * shard for too long.
+     */
     private static final long GROUP_BYTES = 4 << 20;
 
-    /** MEMORY USAGE does not count the events of a room that are on disk. */
+    /** Rooms with more events are paged, because MEMORY USAGE does not count events on disk. */
     private static final int DUMP_EVENTS_MAX = 500;
 
     /** In a transaction, DUMP of a larger collection would block its shard for too long. */
@@ -29,15 +32,17 @@ final class RdbExporter {
     /** The reply of PEXPIRETIME for a missing key. */
     private static final long ABSENT = -2;
 
-    /** A key without its deadline, which is read together with the value. */
+    /** A key's type and size. Its expiry time is read later, together with the value. */
     private record Key(ImportedKey key, String type, long bytes) {
-        /** Outside a transaction DUMP reads a collection in steps, as it was at the start. */
+        /**
+         * Whether to dump the key outside a transaction, where DUMP reads a snapshot of the collection incrementally.
+         */
         boolean isDumpedInSteps() {
             return bytes > TRANSACTION_BYTES_MAX && !type.equals("string") && !type.equals("stream");
         }
     }
 
-    /** Ends the reading of a key. */
+    /** Thrown to abort the export of one key. */
     private static final class Abandoned extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -99,7 +104,7 @@ final class RdbExporter {
                 dump(node.connection, group);
                 bytes = 0;
             }
-            if (each.type.equals("stream") && (each.bytes > GROUP_BYTES || isLong(node, each.key))) {
+            if (each.type.equals("stream") && (each.bytes > GROUP_BYTES || exceedsDumpEventLimit(node, each.key))) {
                 exportInPages(node.connection, each.key);
             } else if (each.isDumpedInSteps()) {
                 dumpInSteps(node.connection, each.key);
@@ -110,15 +115,15 @@ final class RdbExporter {
         }
         dump(node.connection, group);
         for (byte[] name : repeated) {
-            if (!node.isRoom(name) && node.ask("XINFO", "GROUPS", name).isPresent()) {
+            if (!node.isRoom(name) && node.tryCall("XINFO", "GROUPS", name).isPresent()) {
                 results.skip("it is a room with the name of a key", new ImportedKey(database, name, 0));
             }
         }
         progress.advance(names.size());
     }
 
-    private static boolean isLong(Node node, ImportedKey room) {
-        return node.ask("XLEN", room.name()).map(Value::integer).orElse(0L) > DUMP_EVENTS_MAX;
+    private static boolean exceedsDumpEventLimit(Node node, ImportedKey room) {
+        return node.tryCall("XLEN", room.name()).map(Value::integer).orElse(0L) > DUMP_EVENTS_MAX;
     }
 
     private List<Key> describe(CliRespConnection synap, long database, List<byte[]> names) {
@@ -143,7 +148,7 @@ final class RdbExporter {
         return keys;
     }
 
-    /** Exports each key with a transaction, so that its value and its TTL belong together. Empties the list. */
+    /** Exports each key in a transaction, so that its value and TTL are read atomically. Clears the list. */
     private void dump(CliRespConnection synap, List<ImportedKey> keys) {
         for (ImportedKey key : keys) {
             synap.send(List.of("MULTI"));
@@ -153,7 +158,7 @@ final class RdbExporter {
         }
         List<ImportedKey> refused = new ArrayList<>();
         for (ImportedKey key : keys) {
-            // OK, and twice QUEUED. EXEC repeats a refusal.
+            // Skips OK and the two QUEUED replies. If a command was refused, EXEC fails too.
             for (int i = 0; i < 3; i++) {
                 var _ = RedisNodeConnections.unlessRefused(synap::receive);
             }
@@ -178,23 +183,25 @@ final class RdbExporter {
         }
     }
 
-    /** The deadline is read before and after DUMP. Only if it has changed does the key need a transaction. */
+    /**
+     * Dumps a key without a transaction. Falls back to a transaction if the expiry times before and after DUMP differ.
+     */
     private void dumpInSteps(CliRespConnection synap, ImportedKey key) {
         RdbFileWriter.Mark start = file.mark();
         long exported = results.imported;
-        Optional<Long> deadline = deadline(synap, key);
+        Optional<Long> deadline = readExpiry(synap, key);
         synap.send(List.of("DUMP", key.name()));
         if (!receiveDump(synap, key, deadline.orElse(ABSENT)) || deadline.isEmpty()) {
             exportInPages(synap, key);
-        } else if (!deadline.equals(deadline(synap, key))) {
+        } else if (!deadline.equals(readExpiry(synap, key))) {
             file.rollBack(start);
             results.imported = exported;
             dump(synap, new ArrayList<>(List.of(key)));
         }
     }
 
-    /** Empty if the user may not read it. */
-    private static Optional<Long> deadline(CliRespConnection synap, ImportedKey key) {
+    /** Returns the result of PEXPIRETIME; empty if the user may not read the key. */
+    private static Optional<Long> readExpiry(CliRespConnection synap, ImportedKey key) {
         return RedisNodeConnections.unlessRefused(() -> synap.call("PEXPIRETIME", key.name()))
                 .map(Value::integer);
     }
@@ -204,7 +211,7 @@ final class RdbExporter {
         try {
             var _ = synap.receive((payload, length) -> {
                 if (deadline != ABSENT) {
-                    file.writeKey(key.database(), key.name(), original(deadline), payload, length, this::original);
+                    file.writeKey(key.database(), key.name(), withOriginalExpiry(deadline), payload, length, this::withOriginalExpiry);
                     results.imported++;
                 }
             });
@@ -217,29 +224,32 @@ final class RdbExporter {
         }
     }
 
-    /** The deadline for the file, or 0 for none. */
-    private long original(long stored) {
+    /** Returns the expiry time to export, without the {@link SuspendedExpiry} shift; 0 for none. */
+    private long withOriginalExpiry(long stored) {
         long deadline = SuspendedExpiry.original(stored);
         hasSuspendedExpiry |= deadline != stored;
         return Math.max(0, deadline);
     }
 
-    private RdbValueElement original(RdbValueElement item) {
+    private RdbValueElement withOriginalExpiry(RdbValueElement item) {
         return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long deadline)
-                ? new RdbValueElement.Field(name, value, original(deadline))
+                ? new RdbValueElement.Field(name, value, withOriginalExpiry(deadline))
                 : item;
     }
 
-    /** Pages of a collection that changes can repeat or omit elements, so WATCH guards them. Events have a fixed order. */
-    private void exportInPages(CliRespConnection synap, ImportedKey named) {
+    /**
+     * Exports a key in pages. Concurrent writes could duplicate or omit elements, so WATCH detects them and the key is
+     * retried. Streams are exempt, because their order is stable.
+     */
+    private void exportInPages(CliRespConnection synap, ImportedKey scannedKey) {
         RdbFileWriter.Mark start = file.mark();
-        String obstacle = "it is too large for DUMP, and changes while it is read";
+        String skipReason = "it is too large for DUMP, and changes while it is read";
         try {
             for (int i = 0; i < ATTEMPTS_MAX; i++) {
-                var _ = synap.call("WATCH", named.name());
-                String type = synap.call("TYPE", named.name()).text();
-                long deadline = synap.call("PEXPIRETIME", named.name()).integer();
-                ImportedKey key = new ImportedKey(named.database(), named.name(), original(deadline));
+                var _ = synap.call("WATCH", scannedKey.name());
+                String type = synap.call("TYPE", scannedKey.name()).text();
+                long deadline = synap.call("PEXPIRETIME", scannedKey.name()).integer();
+                ImportedKey key = new ImportedKey(scannedKey.database(), scannedKey.name(), withOriginalExpiry(deadline));
                 boolean isRead = tryWrite(synap, key, type);
                 if ((isUnchanged(synap) || type.equals("stream")) && isRead) {
                     results.imported += file.size() > start.position() ? 1 : 0;
@@ -248,16 +258,16 @@ final class RdbExporter {
                 file.rollBack(start);
             }
         } catch (Abandoned e) {
-            obstacle = String.valueOf(e.getMessage());
+            skipReason = String.valueOf(e.getMessage());
         } catch (SynapClientException e) {
-            obstacle = RedisImportTarget.refusal(e);
+            skipReason = RedisImportTarget.refusalReason(e);
         }
         var _ = synap.call("UNWATCH");
         file.rollBack(start);
-        results.skip(obstacle, named);
+        results.skip(skipReason, scannedKey);
     }
 
-    /** Returns false if the key has another type by now. */
+    /** Writes a key. Returns false if its type has changed in the meantime. */
     private boolean tryWrite(CliRespConnection synap, ImportedKey key, String type) {
         RdbFileWriter.Mark start = file.mark();
         try {
@@ -279,7 +289,7 @@ final class RdbExporter {
         return !synap.call("EXEC").isNull();
     }
 
-    /** Returns false if the key needs the format with deadlines of fields. */
+    /** Writes a key. Returns false if it must be rewritten in the RDB format with hash field TTLs. */
     private boolean write(CliRespConnection synap, ImportedKey key, String type, boolean withDeadlines) {
         boolean[] fits = {true};
         file.writeKey(
@@ -293,7 +303,7 @@ final class RdbExporter {
                             }
                             fits[0] &= withDeadlines
                                     || !(item instanceof RdbValueElement.Field field && field.deadline() != 0);
-                            items.accept(original(item));
+                            items.accept(withOriginalExpiry(item));
                         })
                         .read(type));
         return fits[0];

@@ -29,13 +29,13 @@ final class RdbImportSource implements RedisImportSource {
     private Part part;
     private long keyCount;
 
-    /** Reads a regular file to its end first, so that nothing of a damaged one is imported. */
+    /** Opens the source. A regular file is fully validated first, so that nothing is imported from a corrupt file. */
     static RdbImportSource open(Path path, InputStream standardInput) throws IOException {
-        if (path.toString().equals(CliValueReader.STANDARD) || !Files.isRegularFile(path)) {
+        if (path.toString().equals(CliValueReader.STDIO_NAME) || !Files.isRegularFile(path)) {
             return new RdbImportSource(path, standardInput);
         }
-        try (RdbImportSource whole = new RdbImportSource(path, standardInput)) {
-            long count = whole.explained(() -> whole.skipTo(Long.MAX_VALUE));
+        try (RdbImportSource validationPass = new RdbImportSource(path, standardInput)) {
+            long count = validationPass.translateErrors(() -> validationPass.skipTo(Long.MAX_VALUE));
             RdbImportSource source = new RdbImportSource(path, standardInput);
             source.keyCount = count;
             return source;
@@ -43,11 +43,11 @@ final class RdbImportSource implements RedisImportSource {
     }
 
     private RdbImportSource(Path path, InputStream standardInput) throws IOException {
-        name = path.toString().equals(CliValueReader.STANDARD) ? "standard input" : "'" + path + "'";
+        name = path.toString().equals(CliValueReader.STDIO_NAME) ? "standard input" : "'" + path + "'";
         in = CliValueReader.open(path, standardInput);
-        file = explained(() -> new RdbFileReader(unzipped(in), Long.MAX_VALUE, STRING_BYTES_MAX));
-        part = explained(file::next);
-        // The start of a file has the time when it was written.
+        file = translateErrors(() -> new RdbFileReader(unzipped(in), Long.MAX_VALUE, STRING_BYTES_MAX));
+        part = translateErrors(file::next);
+        // The header's checksum identifies the file, because the header contains the creation time.
         identity = position();
     }
 
@@ -62,7 +62,7 @@ final class RdbImportSource implements RedisImportSource {
         }
     }
 
-    private <T> T explained(Supplier<T> reading) {
+    private <T> T translateErrors(Supplier<T> reading) {
         try {
             return reading.get();
         } catch (RdbException e) {
@@ -90,7 +90,7 @@ final class RdbImportSource implements RedisImportSource {
         return file.position() + " " + Long.toHexString(file.checksum());
     }
 
-    /** Returns the number of keys that were passed. */
+    /** Skips to the offset, and returns the number of keys skipped. */
     private long skipTo(long offset) {
         long keys = 0;
         for (; part != Part.END && file.position() < offset; part = file.next()) {
@@ -103,8 +103,8 @@ final class RdbImportSource implements RedisImportSource {
     }
 
     @Override
-    public void read(String position, RedisImporter into) {
-        var _ = explained(() -> {
+    public void read(String position, RedisImporter importer) {
+        var _ = translateErrors(() -> {
             if (!position.isEmpty()) {
                 var _ = skipTo(Long.parseLong(position.substring(0, position.indexOf(' '))));
                 if (!position().equals(position)) {
@@ -112,11 +112,11 @@ final class RdbImportSource implements RedisImportSource {
                 }
             }
             for (; part != Part.END; part = file.next()) {
-                into.reached(this::position);
+                importer.reached(this::position);
                 if (part == Part.KEY) {
-                    into.key(new ImportedKey(file.database(), file.name(), file.deadline()), file::readValue);
+                    importer.importKey(new ImportedKey(file.database(), file.name(), file.deadline()), file::readValue);
                 } else {
-                    into.library(file.name());
+                    importer.importLibrary(file.name());
                 }
             }
             return part;

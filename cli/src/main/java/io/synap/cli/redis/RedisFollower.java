@@ -43,10 +43,10 @@ final class RedisFollower {
             long spoolBytesMax,
             Duration deadline) {}
 
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** The source has no writers if it has executed no write for this long. */
-    private static final Duration QUIET = Duration.ofSeconds(1);
+    /** The source is considered quiescent after this long without a write. */
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
 
     private static final Duration STATUS_INTERVAL = Duration.ofSeconds(2);
     private static final int VERSION_MIN = 7;
@@ -81,9 +81,9 @@ final class RedisFollower {
                 StopRequests stops = new StopRequests()) {
             checkEmpty(synap);
             try {
-                long evicted = evicted(synap);
+                long evictedAtStart = evictedKeyCount(synap);
                 start();
-                follow(synap, stops, evicted);
+                follow(synap, stops, evictedAtStart);
                 var _ = RedisImportTarget.of(synap, true).sync();
                 problem = "";
             } catch (FollowException | SynapClientException | UncheckedIOException e) {
@@ -92,7 +92,7 @@ final class RedisFollower {
                 stop();
             }
         }
-        return report(problem, restoreDeadlines());
+        return report(problem, restoreTtls());
     }
 
     private static void checkPrimary(Node node) {
@@ -102,18 +102,18 @@ final class RedisFollower {
                 throw new IllegalArgumentException("--follow needs Redis 7.0 or later, or Valkey");
             }
             if ("1".equals(node.info("cluster").get("cluster_enabled"))
-                    && node.ask("CLUSTER", "SLOTS").isEmpty()) {
-                throw new IllegalArgumentException("the user of Redis needs +cluster|slots to find all primaries");
+                    && node.tryCall("CLUSTER", "SLOTS").isEmpty()) {
+                throw new IllegalArgumentException("the Redis user needs +cluster|slots to find all primaries");
             }
             if (!"master".equals(node.info("replication").get("role"))) {
                 throw new IllegalArgumentException(node.address + " is not a primary; --follow needs the primary");
             }
         } catch (SynapClientException e) {
-            throw RedisImportCommand.explained(e, node.address);
+            throw RedisImportCommand.asSourceFailure(e, node.address);
         }
     }
 
-    /** A key that the source does not have would stay, and would change the results of its commands. */
+    /** Requires an empty target. Extra keys would remain and change the results of replicated commands. */
     private static void checkEmpty(RedisNodeConnections synap) {
         for (Node node : synap.all()) {
             node.scan((names, database) -> {
@@ -131,7 +131,7 @@ final class RedisFollower {
         for (Node node : source.all()) {
             Optional<Predicate<byte[]>> ownKeys = source.all().size() == 1
                     ? Optional.empty()
-                    : Optional.of(key -> source.of(key).equals(node));
+                    : Optional.of(key -> source.nodeFor(key).equals(node));
             FollowedPrimary primary = new FollowedPrimary(node, ownKeys, settings, expiry, output);
             primaries.add(primary);
             start("synap-follow-receive", primary.link::run);
@@ -149,31 +149,31 @@ final class RedisFollower {
         }));
     }
 
-    /** Returns when Synap has everything that the source has, and a stop was requested. */
-    private void follow(RedisNodeConnections synap, StopRequests stops, long evicted) {
+    /** Returns once a stop has been requested and Synap has caught up with the source. */
+    private void follow(RedisNodeConnections synap, StopRequests stops, long evictedAtStart) {
         while (stops.count() == 0) {
-            var _ = poll(synap, evicted);
-            stops.await(POLL);
+            var _ = poll(synap, evictedAtStart);
+            stops.await(POLL_INTERVAL);
         }
-        var _ = poll(synap, evicted);
-        if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
+        var _ = poll(synap, evictedAtStart);
+        if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
             throw new FollowException("it was stopped before the snapshot was loaded");
         }
         output.note("stopping after the source's current offset; Ctrl-C again stops at once");
-        Map<FollowedPrimary, Long> goals = new HashMap<>();
-        long writesAtGoal = -1;
-        while (!poll(synap, evicted)) {
+        Map<FollowedPrimary, Long> targetOffsets = new HashMap<>();
+        long writesAtTarget = -1;
+        while (!poll(synap, evictedAtStart)) {
             primaries.stream()
                     .filter(FollowedPrimary::isCurrent)
-                    .forEach(each -> goals.putIfAbsent(each, each.offset()));
-            if (writesAtGoal >= 0 && writes > writesAtGoal) {
+                    .forEach(each -> targetOffsets.putIfAbsent(each, each.offset()));
+            if (writesAtTarget >= 0 && writes > writesAtTarget) {
                 throw new FollowException("the source still receives writes");
             }
-            if (primaries.stream().allMatch(each -> each.applier.applied() >= goals.getOrDefault(each, Long.MAX_VALUE))
-                    && writesAtGoal < 0) {
-                writesAtGoal = writes();
+            if (primaries.stream().allMatch(each -> each.applier.appliedOffset() >= targetOffsets.getOrDefault(each, Long.MAX_VALUE))
+                    && writesAtTarget < 0) {
+                writesAtTarget = writes();
             }
-            stops.await(POLL);
+            stops.await(POLL_INTERVAL);
             if (stops.count() > 1) {
                 throw new FollowException("it was stopped before it had caught up");
             }
@@ -184,14 +184,14 @@ final class RedisFollower {
         return primaries.stream().mapToLong(each -> each.applier.writes()).sum();
     }
 
-    private static long evicted(RedisNodeConnections synap) {
+    private static long evictedKeyCount(RedisNodeConnections synap) {
         return synap.all().stream()
                 .mapToLong(node -> Long.parseLong(node.info("stats").getOrDefault("evicted_keys", "0")))
                 .sum();
     }
 
-    /** Returns whether it is safe to switch. */
-    private boolean poll(RedisNodeConnections synap, long evicted) {
+    /** Polls the primaries and prints the status. Returns whether it is safe to cut over. */
+    private boolean poll(RedisNodeConnections synap, long evictedAtStart) {
         long start = System.nanoTime();
         for (FollowedPrimary primary : primaries) {
             primary.poll(node -> {
@@ -201,8 +201,8 @@ final class RedisFollower {
             });
         }
         // A source that expires keys is never idle, so the appliers get some time for the offsets that were just read.
-        while (!isCaughtUp() && System.nanoTime() - start < POLL.toNanos()) {
-            LockSupport.parkNanos(POLL.toNanos() / 20);
+        while (!isCaughtUp() && System.nanoTime() - start < POLL_INTERVAL.toNanos()) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 20);
         }
         boolean isCaughtUp = isCaughtUp();
         if (writes() != writes) {
@@ -210,19 +210,19 @@ final class RedisFollower {
             writtenAt = System.nanoTime();
         }
         throwFailure();
-        if (evicted(synap) != evicted) {
+        if (evictedKeyCount(synap) != evictedAtStart) {
             throw new FollowException("Synap has evicted keys; raise its memory.max");
         }
-        if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
+        if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
             writtenAt = System.nanoTime();
         }
-        boolean isSafe = isCaughtUp && start - writtenAt >= QUIET.toNanos();
-        show(isSafe);
+        boolean isSafe = isCaughtUp && start - writtenAt >= QUIET_PERIOD.toNanos();
+        printStatus(isSafe);
         return isSafe;
     }
 
     private boolean isCaughtUp() {
-        return primaries.stream().allMatch(each -> each.isCurrent() && each.applier.applied() >= each.offset());
+        return primaries.stream().allMatch(each -> each.isCurrent() && each.applier.appliedOffset() >= each.offset());
     }
 
     private void throwFailure() {
@@ -230,15 +230,15 @@ final class RedisFollower {
             case null -> {
                 // All threads are running.
             }
-            case FollowException known -> throw known;
-            case SynapClientException known -> throw known;
-            case UncheckedIOException known -> throw known;
+            case FollowException cause -> throw cause;
+            case SynapClientException cause -> throw cause;
+            case UncheckedIOException cause -> throw cause;
             case IOException failed -> throw new UncheckedIOException(failed);
             case Throwable other -> throw new FollowException("this program has failed with " + other, other);
         }
     }
 
-    private void show(boolean isSafe) {
+    private void printStatus(boolean isSafe) {
         long lagNanos =
                 primaries.stream().mapToLong(FollowedPrimary::lagNanos).max().orElse(0);
         if (isSafe == wasSafe && (isSafe || System.nanoTime() - shownAt < STATUS_INTERVAL.toNanos())) {
@@ -251,7 +251,7 @@ final class RedisFollower {
     }
 
     private String state(boolean isSafe) {
-        if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
+        if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
             long keys =
                     primaries.stream().mapToLong(each -> each.applier.keys()).sum();
             return String.format(Locale.ROOT, "loading the snapshot, %,d keys", keys);
@@ -259,7 +259,7 @@ final class RedisFollower {
         if (!primaries.stream().allMatch(FollowedPrimary::isCurrent)) {
             return "the source does not answer, so the lag can be greater";
         }
-        if (!loaded().skipped.isEmpty()) {
+        if (!snapshotResults().skipped.isEmpty()) {
             return "parts of the snapshot were skipped; Ctrl-C lists them";
         }
         return isSafe
@@ -267,7 +267,7 @@ final class RedisFollower {
                 : String.format(Locale.ROOT, "%,d writes; stop the writers to switch", writes);
     }
 
-    private RedisImportCheckpoint loaded() {
+    private RedisImportCheckpoint snapshotResults() {
         RedisImportCheckpoint all = new RedisImportCheckpoint();
         primaries.forEach(each -> all.add(each.applier.loaded()));
         return all;
@@ -279,7 +279,10 @@ final class RedisFollower {
                 || failure.is(ClientFault.NOT_CONNECTED);
     }
 
-    /** Failures of the source are a {@link FollowException}, so the others are those of Synap and the spool. */
+    /**
+     * Describes a failure. Source failures are always a {@link FollowException}; other exceptions come from Synap or
+     * the spool.
+     */
     private static String explain(RuntimeException stopped) {
         return switch (stopped) {
             case SynapClientException lost
@@ -295,14 +298,14 @@ final class RedisFollower {
         primaries.forEach(FollowedPrimary::close);
         for (Thread each : threads) {
             while (each.isAlive()) {
-                LockSupport.parkNanos(POLL.toNanos() / 20);
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 20);
                 var _ = Thread.interrupted();
             }
         }
     }
 
-    /** Returns why it has failed, or nothing. */
-    private String restoreDeadlines() {
+    /** Restores the suspended TTLs. Returns an error message, or an empty string on success. */
+    private String restoreTtls() {
         if (!expiry.isUsed()) {
             return "";
         }
@@ -316,27 +319,27 @@ final class RedisFollower {
         }
     }
 
-    private int report(String problem, String deadlineProblem) {
-        RedisImportCheckpoint loaded = loaded();
-        boolean isComplete = problem.isEmpty() && deadlineProblem.isEmpty() && loaded.skipped.isEmpty();
+    private int report(String problem, String ttlProblem) {
+        RedisImportCheckpoint loaded = snapshotResults();
+        boolean isComplete = problem.isEmpty() && ttlProblem.isEmpty() && loaded.skipped.isEmpty();
         CliResultBuilder results = RedisImportCommand.counts(loaded)
                 .number("writes", writes())
                 .number(
                         "source_offset",
                         primaries.stream()
-                                .mapToLong(each -> Math.max(each.offset(), each.applier.applied()))
+                                .mapToLong(each -> Math.max(each.offset(), each.applier.appliedOffset()))
                                 .sum())
                 .number(
                         "applied_offset",
                         primaries.stream()
-                                .mapToLong(each -> Math.max(0, each.applier.applied()))
+                                .mapToLong(each -> Math.max(0, each.applier.appliedOffset()))
                                 .sum())
                 .flag("complete", isComplete);
         if (!problem.isEmpty()) {
             results = results.text("problem", problem);
         }
-        if (!deadlineProblem.isEmpty()) {
-            results = results.text("ttls", deadlineProblem);
+        if (!ttlProblem.isEmpty()) {
+            results = results.text("ttls", ttlProblem);
         }
         var _ = loaded.print(results, output);
         if (isComplete) {

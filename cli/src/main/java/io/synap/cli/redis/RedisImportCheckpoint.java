@@ -27,7 +27,7 @@ final class RedisImportCheckpoint {
     /** @param example the first key with this reason */
     record Skipped(long count, String example) {}
 
-    /** The source, the target and the options. */
+    /** Identifies the source, target and options. An import resumes only if they are unchanged. */
     public String identity = "";
 
     public String position = "";
@@ -45,17 +45,20 @@ final class RedisImportCheckpoint {
     /** The {@link WriteCounter} of a running source at the start. */
     public String writes = "";
 
-    /** By reason. */
+    /** The skipped items, grouped by reason. */
     public Map<String, Skipped> skipped = new LinkedHashMap<>();
 
-    void skip(String reason, Object what) {
+    void skip(String reason, Object item) {
         skipped.merge(
                 skipped.size() < REASONS_MAX || skipped.containsKey(reason) ? reason : "other reasons",
-                new Skipped(1, what.toString()),
+                new Skipped(1, item.toString()),
                 (first, _) -> new Skipped(first.count + 1, first.example));
     }
 
-    /** See {@link RedisNodeConnections#missingSlots}. The number of these keys is unknown. */
+    /**
+     * Records unreachable hash slots as one skipped item, because their key count is unknown. See
+     * {@link RedisNodeConnections#missingSlots}.
+     */
     void skipSlots(String reason) {
         skip(reason, "all keys of these slots");
     }
@@ -69,18 +72,18 @@ final class RedisImportCheckpoint {
                 skipped.merge(reason, more, (first, _) -> new Skipped(first.count + more.count, first.example)));
     }
 
-    /** Prints the results with what was skipped, and returns the exit code. */
+    /** Prints the results and the skipped items, and returns the exit code. */
     int print(CliResultBuilder results, CliOutput output) {
         List<Value> reasons = skipped.entrySet().stream()
                 .map(each -> new CliResultBuilder()
                         .number("skipped", each.getValue().count())
                         .text("example", each.getValue().example())
                         .text("reason", each.getKey())
-                        .make())
+                        .build())
                 .toList();
         CliResultBuilder summary = results.number(
                 "skipped", skipped.values().stream().mapToLong(Skipped::count).sum());
-        output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).make());
+        output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).build());
         if (!output.isJson() && !skipped.isEmpty()) {
             output.rows(List.of("skipped", "example", "reason"), reasons);
         }
@@ -91,30 +94,30 @@ final class RedisImportCheckpoint {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
-        String wrong = "'" + file + "' is not the state of an import; name another file with --state";
+        String errorMessage = "'" + file + "' is not the state of an import; name another file with --state";
         try {
             RedisImportCheckpoint state = Files.size(file) > FILE_BYTES_MAX
                     ? null
                     : JSON.readValue(Files.readAllBytes(file), RedisImportCheckpoint.class);
             if (state == null || state.identity.isEmpty()) {
-                throw new IllegalArgumentException(wrong);
+                throw new IllegalArgumentException(errorMessage);
             }
             return Optional.of(state);
         } catch (JacksonException e) {
-            throw new IllegalArgumentException(wrong, e);
+            throw new IllegalArgumentException(errorMessage, e);
         }
     }
 
     void save(Path file) {
-        Path next = file.resolveSibling(file.getFileName() + ".tmp");
+        Path tempFile = file.resolveSibling(file.getFileName() + ".tmp");
         try {
             Files.write(
-                    next,
+                    tempFile,
                     JSON.writeValueAsBytes(this),
                     StandardOpenOption.CREATE,
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.SYNC);
-            DurableRename.replace(next, file);
+            DurableRename.replace(tempFile, file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -47,24 +47,24 @@ public final class RedisImportCommand {
                     "replace")
             .withDefault("keep");
     private static final CliParameter<Path> STATE = CliParameter.file(
-                    "--state FILE", "", "File that lets an interrupted import continue; default: synap-import.json.")
+                    "--state FILE", "", "Checkpoint file for resuming an interrupted import; default: synap-import.json.")
             .withDefault(Path.of("synap-import.json"));
-    private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
-            "--source-cacert FILE", "", "CA certificates that sign the certificate of Redis; default: Java's.");
+    private static final CliParameter<Path> CA_CERTIFICATES = CliParameter.file(
+            "--source-cacert FILE", "", "CA certificates that sign the certificate of Redis; default: the JVM trust store.");
     private static final CliParameter<Path> CERTIFICATE =
             CliParameter.file("--source-cert FILE", "", "Client certificate for Redis.");
     private static final CliParameter<Path> KEY =
-            CliParameter.file("--source-cert-key FILE", "", "Private key of that certificate.");
+            CliParameter.file("--source-cert-key FILE", "", "Private key of --source-cert.");
 
     private static final CliParameter<Boolean> FOLLOW =
             CliParameter.flag("--follow", "", "Replicate from a running server until Ctrl-C, and show the lag.");
     private static final CliParameter<Path> SPOOL = CliParameter.file(
                     "--spool DIR",
                     "",
-                    "Where --follow buffers what it has not applied; default: the working directory.")
+                    "Directory where --follow spools the replication stream; default: the working directory.")
             .withDefault(Path.of("."));
     private static final CliParameter<Long> SPOOL_MAX = CliParameter.size(
-                    "--spool-max SIZE", "", "Limit of that buffer for each primary; default: 16GB.")
+                    "--spool-max SIZE", "", "Maximum spool size per primary; default: 16GB.")
             .withDefault(16L << 30);
 
     private RedisImportCommand() {}
@@ -80,16 +80,16 @@ public final class RedisImportCommand {
                         STATE,
                         SPOOL,
                         SPOOL_MAX,
-                        AUTHORITIES,
+                        CA_CERTIFICATES,
                         CERTIFICATE,
                         KEY,
                         ConfigAndSlowlogCliCommands.ADDRESS)
                 .runs(run -> run.has(FOLLOW) ? follow(run) : run(run));
         group.command(
                         "restore-ttls",
-                        "Let keys expire again after 'import redis --follow' was killed.",
+                        "Restore suspended TTLs after 'import redis --follow' was killed.",
                         ConfigAndSlowlogCliCommands.ADDRESS)
-                .runs(RedisImportCommand::restoreDeadlines);
+                .runs(RedisImportCommand::restoreTtls);
         group.implies("--follow", "redis");
         return group;
     }
@@ -107,7 +107,7 @@ public final class RedisImportCommand {
             RedisImportTarget target =
                     RedisImportTarget.of(nodes, run.get(EXISTING).equals("replace"));
             RedisImportCheckpoint state =
-                    start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
+                    resumeOrStart(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
             state.writes = state.writes.isEmpty() ? source.writes() : state.writes;
             try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
                 RedisImporter importer = new RedisImporter(target, state, file, output, () -> progress.advance(1));
@@ -133,7 +133,7 @@ public final class RedisImportCommand {
         }
     }
 
-    private static RedisImportCheckpoint start(
+    private static RedisImportCheckpoint resumeOrStart(
             Optional<RedisImportCheckpoint> saved, String identity, RedisImportTarget target, CliOutput output) {
         RedisImportCheckpoint state = saved.orElseGet(RedisImportCheckpoint::new);
         if (state.identity.equals(identity) && target.has(new ImportedKey(state.lastDatabase, state.lastKey, 0))) {
@@ -163,7 +163,7 @@ public final class RedisImportCommand {
                 throw e;
             }
         } catch (SynapClientException e) {
-            throw explained(e, url.address());
+            throw asSourceFailure(e, url.address());
         }
     }
 
@@ -173,22 +173,22 @@ public final class RedisImportCommand {
 
     private static Function<ServerAddress, CliRespConnection> sourceConnector(CliInvocation run, RedisUrl url) {
         if (run.has(CERTIFICATE) != run.has(KEY)) {
-            throw run.misused("'--source-cert' and '--source-cert-key' must be used together");
+            throw run.usageError("'--source-cert' and '--source-cert-key' must be used together");
         }
         TlsFiles tls = new TlsFiles(
-                run.find(AUTHORITIES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
+                run.find(CA_CERTIFICATES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
         return connector(run, tls, url.login(), ADVICE);
     }
 
     private static int follow(CliInvocation run) {
         if (!run.get(SOURCE).contains("://") || url(run).database().isPresent()) {
-            throw run.misused("'--follow' needs the URL of a server, without a database");
+            throw run.usageError("'--follow' needs the URL of a server, without a database");
         }
         if (run.has(EXISTING) || run.has(STATE)) {
-            throw run.misused("'--follow' starts with an empty Synap, so '--existing' and '--state' do not apply");
+            throw run.usageError("'--follow' starts with an empty Synap, so '--existing' and '--state' do not apply");
         }
         if (!Files.isDirectory(run.get(SPOOL)) || !Files.isWritable(run.get(SPOOL)) || run.get(SPOOL_MAX) < 1) {
-            throw run.misused("'--spool' must be a writable directory, and '--spool-max' more than 0");
+            throw run.usageError("'--spool' must be a writable directory, and '--spool-max' more than 0");
         }
         RedisUrl url = url(run);
         ServerAddress synap = ConfigAndSlowlogCliCommands.address(run);
@@ -197,7 +197,7 @@ public final class RedisImportCommand {
         try {
             source = new RedisNodeConnections(url.address(), connector);
         } catch (SynapClientException e) {
-            throw explained(e, url.address());
+            throw asSourceFailure(e, url.address());
         }
         try (source) {
             var settings = new RedisFollower.Settings(
@@ -206,25 +206,25 @@ public final class RedisImportCommand {
         }
     }
 
-    private static int restoreDeadlines(CliInvocation run) {
+    private static int restoreTtls(CliInvocation run) {
         try (RedisNodeConnections nodes = connect(run, ConfigAndSlowlogCliCommands.address(run))) {
             long restored = SuspendedExpiry.restore(nodes, true);
             var _ = RedisImportTarget.of(nodes, true).sync();
             run.output()
-                    .result(new CliResultBuilder().number("restored", restored).make());
+                    .result(new CliResultBuilder().number("restored", restored).build());
             return ExitCodes.OK;
         }
     }
 
-    /** Otherwise the user could take the first failure of Redis for one of Synap. */
-    static SynapClientException explained(SynapClientException failure, ServerAddress redis) {
+    /** Attributes a failure to the Redis source, so that the user does not mistake it for a Synap failure. */
+    static SynapClientException asSourceFailure(SynapClientException failure, ServerAddress redis) {
         String start = "Redis at " + redis;
         if (failure.kind() == ErrorCode.Kind.REJECTED) {
             String login = failure.code().equals("NOAUTH") ? " Put the password into the URL or " + PASSWORD : "";
             return SynapClientException.ofServer(failure.code(), start + " answers: " + failure.detail() + login);
         }
         String reason = failure.detail().contains("PKIX")
-                ? "its certificate is not trusted; name the authority with --source-cacert FILE"
+                ? "its certificate is not trusted; specify its CA with --source-cacert FILE"
                 : failure.detail() + (failure.is(ClientFault.NOT_CONNECTED) ? "" : "; " + ADVICE);
         return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
     }
@@ -232,7 +232,7 @@ public final class RedisImportCommand {
     /** Connects to each shard group of Synap. */
     static RedisNodeConnections connect(CliInvocation run, ServerAddress address) {
         return new RedisNodeConnections(
-                address, connector(run, run.tls(), run.login(), ConfigAndSlowlogCliCommands.ADVICE));
+                address, connector(run, run.tls(), run.credentials(), ConfigAndSlowlogCliCommands.ADVICE));
     }
 
     private static Function<ServerAddress, CliRespConnection> connector(

@@ -8,7 +8,7 @@ interface RedisImportSource extends AutoCloseable {
     /** No server accepts a larger value. */
     int STRING_BYTES_MAX = (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 3);
 
-    /** The positions of two sources mean the same if they have the same identity. */
+    /** Identifies this source. A saved position is valid only for a source with the same identity. */
     String identity();
 
     /** The expected number of keys; 0 if it is not known. */
@@ -24,8 +24,13 @@ interface RedisImportSource extends AutoCloseable {
         return Optional.empty();
     }
 
-    /** @param position one that was passed to {@link RedisImporter#reached}; empty for the start */
-    void read(String position, RedisImporter into);
+    /**
+     * Passes the keys and function libraries to the importer.
+     *
+     * @param position a position previously passed to {@link RedisImporter#reached}; empty to start from the
+     *     beginning
+     */
+    void read(String position, RedisImporter importer);
 
     @Override
     void close();

@@ -18,39 +18,42 @@ record RedisImportTarget(RedisNodeConnections nodes, boolean replaces, long valu
     static final String EXISTS = "it exists with other content, see --existing";
 
     private static final long VALUE_BYTES_DEFAULT = 16 << 20;
-    private static final long PIECE_BYTES_MAX = 1 << 20;
+    private static final long CHUNK_BYTES_MAX = 1 << 20;
 
     static RedisImportTarget of(RedisNodeConnections nodes, boolean replaces) {
         long limit = nodes.first()
-                .ask("CONFIG", "GET", "proto-max-bulk-len")
+                .tryCall("CONFIG", "GET", "proto-max-bulk-len")
                 .map(setting -> Long.parseLong(setting.elements().getLast().text()))
                 .orElse(VALUE_BYTES_DEFAULT);
         return new RedisImportTarget(nodes, replaces, limit);
     }
 
-    /** A larger collection is sent in pieces. A payload can be larger than the estimated size of its items. */
-    long pieceBytes() {
-        return Math.min(PIECE_BYTES_MAX, valueBytesMax / 2);
+    /**
+     * Returns the size above which a collection is sent in chunks. It leaves headroom, because a payload can exceed the
+     * estimated size of its items.
+     */
+    long chunkBytes() {
+        return Math.min(CHUNK_BYTES_MAX, valueBytesMax / 2);
     }
 
-    /** Why a command cannot be sent; empty if it can. */
-    String obstacle(List<?> command) {
+    /** Returns an error message if an argument exceeds the server's size limit, otherwise an empty string. */
+    String sizeLimitError(List<?> command) {
         boolean isTooLarge =
                 command.stream().anyMatch(word -> word instanceof byte[] raw && raw.length > valueBytesMax);
         return isTooLarge ? "it has a part of more than " + valueBytesMax + " bytes, see limits.value_bytes_max" : "";
     }
 
     /** The reason why the server has refused one key. Any other failure is thrown. */
-    static String refusal(SynapClientException failure) {
+    static String refusalReason(SynapClientException failure) {
         if (!RedisNodeConnections.isRefusal(failure)) {
             throw failure;
         }
         return "the server refuses it: " + failure.detail();
     }
 
-    /** No replies may be outstanding. */
+    /** Returns the key's node with the key's database selected. No replies may be outstanding. */
     Node select(ImportedKey key) {
-        Node node = nodes.of(key.name());
+        Node node = nodes.nodeFor(key.name());
         node.select(key.database());
         return node;
     }
@@ -61,18 +64,18 @@ record RedisImportTarget(RedisNodeConnections nodes, boolean replaces, long valu
                 .isPresent();
     }
 
-    /** Receives the reply to DUMP, and compares it. */
-    static boolean receivesSame(Node node, ValueDigest expected) {
-        ValueDigest present = new ValueDigest();
-        LiveRedisImportSource.receiveValue(node.connection, present);
-        return present.matches(expected);
+    /** Receives a DUMP reply, and returns whether its content matches the expected digest. */
+    static boolean receiveAndCompare(Node node, ValueDigest expected) {
+        ValueDigest existing = new ValueDigest();
+        LiveRedisImportSource.receiveValue(node.connection, existing);
+        return existing.matches(expected);
     }
 
     /** Loads a library of functions. One that exists with the same code is not an error. */
-    void load(byte[] code) {
+    void loadLibrary(byte[] code) {
         for (Node node : nodes.all()) {
-            byte[] present = LiveRedisImportSource.bytes(node.connection.call("FUNCTION", "DUMP"));
-            if (RdbDumpPayload.readLibraries(present, RedisImportSource.STRING_BYTES_MAX).stream()
+            byte[] existing = LiveRedisImportSource.bytes(node.connection.call("FUNCTION", "DUMP"));
+            if (RdbDumpPayload.readLibraries(existing, RedisImportSource.STRING_BYTES_MAX).stream()
                     .noneMatch(each -> Arrays.equals(each, code))) {
                 var _ = replaces
                         ? node.connection.call("FUNCTION", "LOAD", "REPLACE", code)
@@ -81,7 +84,7 @@ record RedisImportTarget(RedisNodeConnections nodes, boolean replaces, long valu
         }
     }
 
-    /** Waits until all writes are on the server's disk. Returns false if it keeps no data there. */
+    /** Waits until the server has fsynced all writes. Returns false if persistence is disabled. */
     boolean sync() {
         try {
             for (Node node : nodes.all()) {

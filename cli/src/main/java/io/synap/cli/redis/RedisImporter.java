@@ -55,7 +55,10 @@ final class RedisImporter {
         output.note(text);
     }
 
-    /** Everything before a position has been passed to this importer, and nothing after it. */
+    /**
+     * Saves a checkpoint if one is due. The caller must have passed everything before the position, and nothing after
+     * it.
+     */
     void reached(Supplier<String> position) {
         if (state.imported > savedKeys && System.nanoTime() - saveAt >= 0) {
             if (finish()) {
@@ -67,31 +70,31 @@ final class RedisImporter {
         }
     }
 
-    /** Waits until the server has everything. Returns whether it has it on its disk. */
+    /** Waits until the server has acknowledged all writes. Returns whether they are durable. */
     boolean finish() {
         flush();
         return target.sync();
     }
 
-    void library(byte[] code) {
+    void importLibrary(byte[] code) {
         flush();
-        String obstacle = target.obstacle(List.of(code));
+        String skipReason = target.sizeLimitError(List.of(code));
         try {
-            if (obstacle.isEmpty()) {
-                target.load(code);
+            if (skipReason.isEmpty()) {
+                target.loadLibrary(code);
                 state.libraries++;
                 return;
             }
         } catch (SynapClientException e) {
-            obstacle = RedisImportTarget.refusal(e);
+            skipReason = RedisImportTarget.refusalReason(e);
         }
         state.skip(
-                obstacle,
+                skipReason,
                 new String(code, StandardCharsets.UTF_8).lines().findFirst().orElse(""));
     }
 
-    /** @param value passes the items of the key to its argument */
-    void key(ImportedKey key, Consumer<Consumer<RdbValueElement>> value) {
+    /** Imports one key. @param value emits the key's elements to the consumer that it is given */
+    void importKey(ImportedKey key, Consumer<Consumer<RdbValueElement>> value) {
         Copy copy = new Copy(key);
         value.accept(copy::add);
         copy.end();
@@ -99,41 +102,41 @@ final class RedisImporter {
         afterKey.run();
     }
 
-    /** Collects the items of a key, and starts to send them in pieces when they become too many. */
+    /** Buffers the elements of a key, and switches to a chunked import if they exceed the chunk size. */
     private final class Copy {
         private final ImportedKey key;
         private final long now = System.currentTimeMillis();
         private final List<RdbValueElement> items = new ArrayList<>();
         private long bytes;
-        private String obstacle = "";
+        private String skipReason = "";
         private @Nullable LargeKeyImporter large;
 
         Copy(ImportedKey key) {
             this.key = key;
         }
 
-        private boolean isOver(long deadline) {
+        private boolean isExpired(long deadline) {
             return deadline != 0 && deadline <= now;
         }
 
         void add(RdbValueElement item) {
-            if (!obstacle.isEmpty()
-                    || isOver(key.deadline())
-                    || (item instanceof RdbValueElement.Field at && isOver(at.deadline()))) {
+            if (!skipReason.isEmpty()
+                    || isExpired(key.deadline())
+                    || (item instanceof RdbValueElement.Field field && isExpired(field.deadline()))) {
                 return;
             }
             if (item instanceof RdbValueElement.Unsupported(String reason)) {
-                obstacle = reason;
+                skipReason = reason;
                 return;
             }
             items.add(item);
             bytes += item.bytes();
-            if (bytes > target.pieceBytes() && !(item instanceof RdbValueElement.Text)) {
+            if (bytes > target.chunkBytes() && !(item instanceof RdbValueElement.Text)) {
                 if (large == null) {
                     flush();
                     large = new LargeKeyImporter(target, key);
                 }
-                obstacle = large.write(items);
+                skipReason = large.write(items);
                 items.clear();
                 bytes = 0;
             }
@@ -142,8 +145,8 @@ final class RedisImporter {
         void end() {
             if (large != null) {
                 endLarge(large);
-            } else if (!obstacle.isEmpty()) {
-                state.skip(obstacle, key);
+            } else if (!skipReason.isEmpty()) {
+                state.skip(skipReason, key);
             } else if (items.isEmpty()) {
                 state.expired++;
             } else {
@@ -151,12 +154,12 @@ final class RedisImporter {
             }
         }
 
-        private void endLarge(LargeKeyImporter pieces) {
-            obstacle = obstacle.isEmpty() ? pieces.write(items) : obstacle;
-            obstacle = obstacle.isEmpty() ? pieces.complete() : obstacle;
-            pieces.discard();
-            count(key, obstacle);
-            if (obstacle.isEmpty() && pieces.hasLostPending()) {
+        private void endLarge(LargeKeyImporter largeKey) {
+            skipReason = skipReason.isEmpty() ? largeKey.write(items) : skipReason;
+            skipReason = skipReason.isEmpty() ? largeKey.complete() : skipReason;
+            largeKey.discard();
+            recordResult(key, skipReason);
+            if (skipReason.isEmpty() && largeKey.hasLostPending()) {
                 state.skip("the key is imported, but not the pending entries of its removed events", key);
             }
         }
@@ -164,9 +167,9 @@ final class RedisImporter {
 
     private void send(ImportedKey key, List<RdbValueElement> items, long bytes) {
         List<Object> command = command(key, items);
-        String obstacle = target.obstacle(command);
-        if (!obstacle.isEmpty()) {
-            state.skip(obstacle, key);
+        String skipReason = target.sizeLimitError(command);
+        if (!skipReason.isEmpty()) {
+            state.skip(skipReason, key);
             return;
         }
         if (!batch.isEmpty() && batch.getLast().key.database() != key.database()) {
@@ -178,7 +181,7 @@ final class RedisImporter {
             batch.add(new Sent(key, node, items));
             batchBytes += bytes + key.name().length;
         } catch (SynapClientException e) {
-            state.skip(RedisImportTarget.refusal(e), key);
+            state.skip(RedisImportTarget.refusalReason(e), key);
         }
         if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
             flush();
@@ -206,13 +209,13 @@ final class RedisImporter {
                 if (sent.node.connection.receive().isNull()) {
                     existing.add(sent);
                 } else {
-                    count(sent.key, "");
+                    recordResult(sent.key, "");
                 }
             } catch (SynapClientException e) {
                 if (e.code().equals("BUSYKEY")) {
                     existing.add(sent);
                 } else {
-                    count(sent.key, RedisImportTarget.refusal(e));
+                    recordResult(sent.key, RedisImportTarget.refusalReason(e));
                 }
             }
         }
@@ -222,17 +225,17 @@ final class RedisImporter {
         for (Sent sent : existing) {
             ValueDigest expected = new ValueDigest();
             sent.items.forEach(expected);
-            count(sent.key, RedisImportTarget.receivesSame(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
+            recordResult(sent.key, RedisImportTarget.receiveAndCompare(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
         }
     }
 
-    private void count(ImportedKey key, String obstacle) {
-        if (obstacle.isEmpty()) {
+    private void recordResult(ImportedKey key, String skipReason) {
+        if (skipReason.isEmpty()) {
             state.imported++;
             state.lastDatabase = key.database();
             state.lastKey = key.name();
         } else {
-            state.skip(obstacle, key);
+            state.skip(skipReason, key);
         }
     }
 }

@@ -31,7 +31,7 @@ final class RedisNodeConnections implements AutoCloseable {
     /** The prefixes of errors about a slot that the server does not serve. */
     private static final Set<String> NOT_SERVED = Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "ERR");
 
-    /** Of Synap. */
+    /** The number of logical databases in Synap. */
     static final int DATABASES = 16;
 
     private static final int PAGE_KEYS = 500;
@@ -47,21 +47,21 @@ final class RedisNodeConnections implements AutoCloseable {
             this.connection = connection;
         }
 
-        /** No replies may be outstanding, unless the database is selected already. */
-        void select(long wanted) {
-            if (wanted != database) {
-                var _ = connection.call("SELECT", wanted);
-                database = wanted;
+        /** Selects a database. No replies may be outstanding, unless it is already selected. */
+        void select(long targetDatabase) {
+            if (targetDatabase != database) {
+                var _ = connection.call("SELECT", targetDatabase);
+                database = targetDatabase;
             }
         }
 
         /** Sends SELECT if it is needed, and returns whether its reply is outstanding. */
-        boolean sendSelect(long wanted) {
-            if (wanted == database) {
+        boolean sendSelect(long targetDatabase) {
+            if (targetDatabase == database) {
                 return false;
             }
-            connection.send(List.of("SELECT", wanted));
-            database = wanted;
+            connection.send(List.of("SELECT", targetDatabase));
+            database = targetDatabase;
             return true;
         }
 
@@ -96,22 +96,25 @@ final class RedisNodeConnections implements AutoCloseable {
             }
         }
 
-        /** Whether it is one of Synap's own rooms. Their prefixes are not reserved for other types. */
+        /**
+         * Whether the key is an internal Synap room. The type is checked because other key types may use the same
+         * prefixes.
+         */
         boolean isInternalRoom(byte[] name) {
             return RoomInfo.isInternal(new String(name, StandardCharsets.ISO_8859_1)) && isRoom(name);
         }
 
-        /** Also true if the user may not read it. */
+        /** Whether the key is a stream. Also true if the user may not read its type. */
         boolean isRoom(byte[] name) {
-            return ask("TYPE", name).map(Value::text).orElse("stream").equals("stream");
+            return tryCall("TYPE", name).map(Value::text).orElse("stream").equals("stream");
         }
 
         private List<Value> slotRanges() {
-            return ask("CLUSTER", "SLOTS").map(Value::elements).orElse(List.of());
+            return tryCall("CLUSTER", "SLOTS").map(Value::elements).orElse(List.of());
         }
 
-        /** Empty if the server refuses the command. */
-        Optional<Value> ask(Object... words) {
+        /** Executes a command. Returns empty if the server refuses it. */
+        Optional<Value> tryCall(Object... words) {
             return unlessRefused(() -> connection.call(words));
         }
     }
@@ -125,10 +128,10 @@ final class RedisNodeConnections implements AutoCloseable {
     /** @param connect opens a connection and logs in */
     RedisNodeConnections(ServerAddress first, Function<ServerAddress, CliRespConnection> connect) {
         List<Value> ranges;
-        // On a connection of its own, because a member does not forward the commands of a client that has asked for
-        // slots.
-        try (CliRespConnection asking = connect.apply(first)) {
-            ranges = new Node(first, asking).slotRanges();
+        // Uses a separate connection, because a Synap node stops forwarding commands for a client that has sent CLUSTER
+        // SLOTS.
+        try (CliRespConnection discovery = connect.apply(first)) {
+            ranges = new Node(first, discovery).slotRanges();
         }
         boolean isSingle =
                 ranges.stream().map(range -> primary(range, first)).distinct().count() < 2;
@@ -168,29 +171,33 @@ final class RedisNodeConnections implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether slots have moved, or have another primary. Afterwards a member of Synap forwards no commands. */
-    boolean haveSlotsMoved(Node asked) {
-        return !layout.isEmpty() && !layout.equals(layout(asked.slotRanges(), nodes.size() == 1));
+    /**
+     * Whether the slot ranges or their primaries have changed. After this call, a Synap node no longer forwards
+     * commands on that connection.
+     */
+    boolean haveSlotsMoved(Node node) {
+        return !layout.isEmpty() && !layout.equals(layout(node.slotRanges(), nodes.size() == 1));
     }
 
     /**
-     * Why scans of these servers miss a part of the cluster; empty if they do not. SCAN is silent about that, and CLUSTER SLOTS can be
-     * disabled or forbidden, so this also asks for one key of each shard. No replies may be outstanding.
+     * Returns the reason why scanning these nodes would miss part of the cluster, or empty if all slots are covered.
+     * SCAN does not report this, and CLUSTER SLOTS can be disabled or forbidden, so one key per shard is also probed.
+     * No replies may be outstanding.
      */
     Optional<String> missingSlots() {
         if (unlistedSlots > 0) {
             return Optional.of(unlistedSlots + " hash slots have no reachable primary");
         }
-        long unasked = -1L;
-        for (int number = 0; unasked != 0; number++) {
+        long unprobedShards = -1L;
+        for (int number = 0; unprobedShards != 0; number++) {
             byte[] key = ("synap-probe-" + number).getBytes(StandardCharsets.US_ASCII);
             long shard = 1L << HashSlots.shardOf(key);
-            if ((unasked & shard) == 0) {
+            if ((unprobedShards & shard) == 0) {
                 continue;
             }
-            unasked &= ~shard;
+            unprobedShards &= ~shard;
             try {
-                var _ = of(key).connection.call("TYPE", key);
+                var _ = nodeFor(key).connection.call("TYPE", key);
             } catch (SynapClientException e) {
                 if (e.code().equals("NOPERM") || e.detail().contains("unknown command")) {
                     break;
@@ -199,7 +206,7 @@ final class RedisNodeConnections implements AutoCloseable {
                     throw e;
                 }
                 return Optional.of(
-                        of(key).address + " does not serve all hash slots: " + e.code() + " " + e.detail());
+                        nodeFor(key).address + " does not serve all hash slots: " + e.code() + " " + e.detail());
             }
         }
         return Optional.empty();
@@ -226,7 +233,7 @@ final class RedisNodeConnections implements AutoCloseable {
         }
     }
 
-    /** In the order of their addresses. */
+    /** Returns all nodes, ordered by address. */
     Collection<Node> all() {
         return nodes.values();
     }
@@ -235,7 +242,7 @@ final class RedisNodeConnections implements AutoCloseable {
         return nodes.values().iterator().next();
     }
 
-    Node of(byte[] key) {
+    Node nodeFor(byte[] key) {
         Node node = nodes.size() == 1 ? null : bySlot[HashSlots.slotOf(key)];
         return node == null ? first() : node;
     }

@@ -9,9 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The address of a Redis as its clients write it. Immutable. No message contains the password.
+ * A parsed {@code redis://} URL. Immutable. Error messages never contain the password.
  *
- * @param database empty if the URL names none
+ * @param database empty if the URL has no database
  */
 record RedisUrl(ServerAddress address, CliCredentials login, OptionalLong database) {
 
@@ -27,12 +27,12 @@ record RedisUrl(ServerAddress address, CliCredentials login, OptionalLong databa
             throw new IllegalArgumentException(
                     "the source is not of the form redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], with TLS rediss://");
         }
-        String given = url.group("password") == null ? "" : decoded(url.group("password"));
+        String urlPassword = url.group("password") == null ? "" : decoded(url.group("password"));
         return new RedisUrl(
                 ServerAddress.parse((url.group("tls").isEmpty() ? "" : "rediss://") + url.group("host"), PORT_DEFAULT),
                 new CliCredentials(
                         url.group("user") == null ? "" : decoded(url.group("user")),
-                        given.isEmpty() ? password : given),
+                        urlPassword.isEmpty() ? password : urlPassword),
                 url.group("db").isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(url.group("db"))));
     }
 

@@ -43,14 +43,14 @@ final class ReplicationApplier {
     private boolean isInTransaction;
 
     /** The node that has received MULTI. */
-    private @Nullable Node transaction;
+    private @Nullable Node transactionNode;
 
     /** The reply handlers of the commands that MULTI has queued. */
     private final List<Consumer<Value>> queued = new ArrayList<>();
 
     private volatile long keys;
     private volatile long writes;
-    private volatile long applied = -1;
+    private volatile long appliedOffset = -1;
 
     /** @param ownKeys the keys of this primary, if it is one of several */
     ReplicationApplier(
@@ -66,14 +66,14 @@ final class ReplicationApplier {
         return keys;
     }
 
-    /** The number of applied commands, without those by which the source expires data. */
+    /** Returns the number of applied writes, excluding deletions caused by expiry on the source. */
     long writes() {
         return writes;
     }
 
     /** The offset up to which Synap has acknowledged everything; negative until the snapshot is loaded. */
-    long applied() {
-        return applied;
+    long appliedOffset() {
+        return appliedOffset;
     }
 
     /** The results of the snapshot. Valid once it is loaded, or {@link #run} has ended. */
@@ -81,7 +81,10 @@ final class ReplicationApplier {
         return loaded;
     }
 
-    /** Ends only with an exception, also after the link is closed. */
+    /**
+     * Loads the snapshot and then applies the command stream. Always terminates with an exception, even after the link
+     * is closed.
+     */
     void run(CliOutput output) throws IOException {
         loadSnapshot(output);
         InputStream in = new BufferedInputStream(link.commands, PIPELINE_BYTES);
@@ -90,12 +93,12 @@ final class ReplicationApplier {
         while (true) {
             if (pipelineBytes >= PIPELINE_BYTES || in.available() == 0) {
                 receiveReplies();
-                applied = committed;
+                appliedOffset = committed;
             }
             PropagatedCommand command = PropagatedCommand.read(in);
             if (pipelineBytes + command.bytes() > PIPELINE_BYTES) {
                 receiveReplies();
-                applied = committed;
+                appliedOffset = committed;
             }
             apply(command);
             offset += command.bytes();
@@ -110,29 +113,29 @@ final class ReplicationApplier {
             RdbFileReader file = new RdbFileReader(in, Long.MAX_VALUE, RedisImportSource.STRING_BYTES_MAX);
             for (Part part = file.next(); part != Part.END; part = file.next()) {
                 if (part == Part.LIBRARY) {
-                    importer.library(file.name());
+                    importer.importLibrary(file.name());
                 } else {
-                    importer.key(
-                            new ImportedKey(file.database(), file.name(), expiry.ofKey(file.deadline())),
-                            items -> file.readValue(item -> items.accept(expiry.of(item))));
+                    importer.importKey(
+                            new ImportedKey(file.database(), file.name(), expiry.shiftKeyExpiry(file.deadline())),
+                            items -> file.readValue(item -> items.accept(expiry.shiftFieldExpiry(item))));
                 }
             }
         } catch (RdbException e) {
             throw new FollowException("the snapshot cannot be read: " + e.getMessage(), e);
         }
         var _ = importer.finish();
-        applied = link.snapshotOffset();
+        appliedOffset = link.snapshotOffset();
     }
 
     private void apply(PropagatedCommand command) {
         switch (command.name()) {
-            // Messages are not data, and Sentinel publishes them all the time.
+            // Pub/sub messages are not forwarded: they change no data, and Sentinel publishes them constantly.
             case "REPLCONF", "SPUBLISH" -> pipelineBytes += command.bytes();
             case "PUBLISH" -> {
                 sentinels.check(command, link.replicationId());
                 pipelineBytes += command.bytes();
             }
-            // It keeps idle connections open.
+            // Forwarding PING keeps idle connections open.
             case "PING" -> target.nodes().all().forEach(node -> send(node, command, _ -> {}));
             case "SELECT" -> database = command.number(1);
             case "MULTI" -> isInTransaction = true;
@@ -143,51 +146,54 @@ final class ReplicationApplier {
             case "FLUSHALL", "FLUSHDB", "SWAPDB" -> applyToAllGroups(command);
             case "FUNCTION" -> applyToLibraries(command);
             case "RESTORE-ASKING" -> throw new FollowException("the source cluster migrates a slot");
-            case "DEL", "UNLINK", "HDEL" -> remove(command);
+            case "DEL", "UNLINK", "HDEL" -> applyDelete(command);
             default -> {
                 if (command.name().equals("XADD") || command.name().equals("XTRIM")) {
                     command.removeTrimLimit();
                 }
                 expiry.applyTo(command);
-                execute(target.nodes().of(command.key()), command, _ -> count());
+                execute(target.nodes().nodeFor(command.key()), command, _ -> countWrite());
             }
         }
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes it.
-    private void count() {
+    private void countWrite() {
         writes++;
     }
 
-    /** The source expires data with these commands, also when it has no clients. The deadline tells the two cases apart. */
-    private void remove(PropagatedCommand command) {
-        Node node = target.nodes().of(command.key());
+    /**
+     * Applies DEL, UNLINK or HDEL. The source also propagates expiry with these commands, so the stored expiry time
+     * decides whether this counts as a client write.
+     */
+    private void applyDelete(PropagatedCommand command) {
+        Node node = target.nodes().nodeFor(command.key());
         boolean isField = command.name().equals("HDEL");
         if (isField ? !expiry.hasFields() : command.words().size() > 2 || !expiry.isUsed()) {
-            execute(node, command, _ -> count());
+            execute(node, command, _ -> countWrite());
             return;
         }
-        PropagatedCommand probe = isField ? of("HPEXPIRETIME", "", "FIELDS", 1, "") : of("PEXPIRETIME", "");
+        PropagatedCommand probe = isField ? commandOf("HPEXPIRETIME", "", "FIELDS", 1, "") : commandOf("PEXPIRETIME", "");
         probe.words().set(1, command.key());
         if (isField) {
             probe.words().set(4, command.words().get(2));
         }
         execute(node, probe, reply -> {
             if (!SuspendedExpiry.hasPassed((isField ? reply.elements().getFirst() : reply).integer())) {
-                count();
+                countWrite();
             }
         });
         execute(node, command, _ -> {});
     }
 
-    private static PropagatedCommand of(Object... words) {
+    private static PropagatedCommand commandOf(Object... words) {
         return new PropagatedCommand(
                 new ArrayList<>(Stream.of(words).map(PropagatedCommand::ascii).toList()), 0);
     }
 
     private void applyToAllGroups(PropagatedCommand command) {
         if (ownKeys.isEmpty() && target.nodes().all().size() == 1) {
-            execute(target.nodes().first(), command, _ -> count());
+            execute(target.nodes().first(), command, _ -> countWrite());
             return;
         }
         commit();
@@ -200,7 +206,7 @@ final class ReplicationApplier {
                 flushOwnKeys(node, command.name().equals("FLUSHALL"), ownKeys.get());
             }
         }
-        count();
+        countWrite();
     }
 
     /** A flush on one primary of a cluster leaves the keys of the others. */
@@ -230,22 +236,22 @@ final class ReplicationApplier {
             var _ = target.nodes().first().connection.call(command.words().toArray());
         } catch (SynapClientException e) {
             if (!e.detail().equals("Library not found")) {
-                throw stopped(command, e);
+                throw toFatalError(command, e);
             }
         }
-        count();
+        countWrite();
     }
 
     private void execute(Node node, PropagatedCommand command, Consumer<Value> reply) {
-        String obstacle = target.obstacle(command.words());
-        if (!obstacle.isEmpty()) {
-            throw new FollowException("Synap cannot execute " + describe(command) + ": " + obstacle);
+        String sizeError = target.sizeLimitError(command.words());
+        if (!sizeError.isEmpty()) {
+            throw new FollowException("Synap cannot execute " + describe(command) + ": " + sizeError);
         }
-        if (isInTransaction && transaction == null) {
-            send(node, of("MULTI"), _ -> {});
-            transaction = node;
+        if (isInTransaction && transactionNode == null) {
+            send(node, commandOf("MULTI"), _ -> {});
+            transactionNode = node;
         }
-        if (transaction != null && !transaction.equals(node)) {
+        if (transactionNode != null && !transactionNode.equals(node)) {
             throw new FollowException("a transaction with " + describe(command) + " has keys of several shard groups");
         }
         select(node, command);
@@ -262,12 +268,12 @@ final class ReplicationApplier {
     }
 
     private void commit() {
-        Node node = transaction;
+        Node node = transactionNode;
         if (node != null) {
-            transaction = null;
+            transactionNode = null;
             List<Consumer<Value>> replies = List.copyOf(queued);
             queued.clear();
-            send(node, of("EXEC"), all -> {
+            send(node, commandOf("EXEC"), all -> {
                 for (int i = 0; i < replies.size(); i++) {
                     replies.get(i).accept(all.elements().get(i));
                 }
@@ -282,10 +288,10 @@ final class ReplicationApplier {
     }
 
     private void expect(Node node, PropagatedCommand command, Consumer<Value> reply) {
-        if (node.equals(transaction)) {
+        if (node.equals(transactionNode)) {
             queued.add(reply);
         }
-        pipeline.add(new Sent(node, command, node.equals(transaction) ? _ -> {} : reply));
+        pipeline.add(new Sent(node, command, node.equals(transactionNode) ? _ -> {} : reply));
     }
 
     private void receiveReplies() {
@@ -294,21 +300,21 @@ final class ReplicationApplier {
             try {
                 sent.reply.accept(sent.node.connection.receive());
             } catch (SynapClientException e) {
-                throw stopped(sent.command, e);
+                throw toFatalError(sent.command, e);
             }
         }
         pipeline.clear();
         pipelineBytes = 0;
     }
 
-    private static RuntimeException stopped(PropagatedCommand command, SynapClientException failure) {
+    private static RuntimeException toFatalError(PropagatedCommand command, SynapClientException failure) {
         return RedisFollower.isDisconnect(failure)
                 ? failure
                 : new FollowException(
                         "Synap refuses " + describe(command) + ": " + failure.code() + " " + failure.detail(), failure);
     }
 
-    /** Without values, which can be secret. */
+    /** Returns the command name and key. Values are omitted because they can be secret. */
     private static String describe(PropagatedCommand command) {
         return command.name() + (command.words().size() > 1 ? " " + new ImportedKey(0, command.key(), 0) : "");
     }

@@ -76,10 +76,10 @@ final class ReplicationSpool extends InputStream {
         if (size == 0) {
             return -1;
         }
-        int wanted = (int) Math.min(length, Math.min(size, capacity - head));
-        int read = file.read(ByteBuffer.wrap(target, offset, wanted), head);
+        int readLength = (int) Math.min(length, Math.min(size, capacity - head));
+        int read = file.read(ByteBuffer.wrap(target, offset, readLength), head);
         size -= read;
-        // The file grows only with the lag.
+        // Rewinds when empty, so that the file only grows while the reader lags.
         head = size == 0 ? 0 : (head + read) % capacity;
         notifyAll();
         return read;

@@ -16,13 +16,19 @@ final class SentinelFailoverDetector {
     /** Four fields about the sentinel; then the primary's name, host, port and configuration epoch. */
     private static final Pattern HELLO = Pattern.compile("(?:[^,]*,){4}([^,]*),([^,]*),(\\d{1,5}),(\\d{1,18})");
 
-    /** @param replicationId that of the source when this was announced */
+    /**
+     * A primary as announced by Sentinel.
+     *
+     * @param replicationId the source's replication ID at the time of the announcement
+     */
     private record Primary(String name, String address, long epoch, String replicationId) {}
 
-    private @Nullable Primary known;
+    private @Nullable Primary lastAnnounced;
 
     /**
-     * @param replicationId the present one of the link. If it has changed, the link has followed the failover
+     * Checks a published message for a failover.
+     *
+     * @param replicationId the link's current replication ID. If it has changed, the link has followed the failover
      * @throws FollowException if a sentinel announces that another server has replaced the source
      */
     void check(PropagatedCommand publish, String replicationId) {
@@ -37,13 +43,13 @@ final class SentinelFailoverDetector {
         }
         Primary next = new Primary(
                 hello.group(1), hello.group(2) + ":" + hello.group(3), Long.parseLong(hello.group(4)), replicationId);
-        Primary last = known;
+        Primary last = lastAnnounced;
         if (last != null && (!next.name.equals(last.name) || next.epoch <= last.epoch)) {
             return;
         }
         if (last != null && !next.address.equals(last.address) && replicationId.equals(last.replicationId)) {
             throw new FollowException("Sentinel has promoted " + next.address + " instead of the source");
         }
-        known = next;
+        lastAnnounced = next;
     }
 }

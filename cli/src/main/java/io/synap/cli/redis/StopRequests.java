@@ -12,16 +12,19 @@ import org.jline.utils.Signals;
 final class StopRequests implements AutoCloseable {
 
     private final Semaphore signals = new Semaphore(0);
-    private final Map<String, Object> previous = new HashMap<>();
+    private final Map<String, Object> previousHandlers = new HashMap<>();
     private int count;
 
     StopRequests() {
         for (String name : List.of("INT", "TERM", "HUP")) {
-            previous.put(name, Signals.register(name, signals::release));
+            previousHandlers.put(name, Signals.register(name, signals::release));
         }
     }
 
-    /** Waits for a request, at most for the given time. An interrupt is a request too: the shell sends that. */
+    /**
+     * Waits up to the given time for a stop request. A thread interrupt also counts, because the interactive shell
+     * delivers Ctrl-C that way.
+     */
     void await(Duration time) {
         try {
             count += signals.tryAcquire(time.toMillis(), TimeUnit.MILLISECONDS) ? 1 : 0;
@@ -36,6 +39,6 @@ final class StopRequests implements AutoCloseable {
 
     @Override
     public void close() {
-        previous.forEach(Signals::unregister);
+        previousHandlers.forEach(Signals::unregister);
     }
 }

@@ -19,23 +19,27 @@ import java.util.List;
  */
 final class SuspendedExpiry {
 
+    /** The offset added to expiry times, in milliseconds (about 8,900 years). */
     private static final long SHIFT = 1L << 48;
 
     /** The source's clock may be ahead by this much. */
     private static final long CLOCK_SKEW_MILLIS = 1000;
 
-    /** Scripts, so that a deadline which a client has set meanwhile stays. */
-    private static final String SHIFTED = "local shift = " + SHIFT + """
+    /**
+     * The prelude of the Lua scripts that restore TTLs. Scripts are atomic, so they never overwrite a TTL that a client
+     * has set in the meantime.
+     */
+    private static final String SCRIPT_PRELUDE = "local shift = " + SHIFT + """
 
         local function shifted(at) return at >= shift and at < 2 * shift end
         local function original(at) return string.format('%.0f', at - shift) end
         """;
 
-    private static final String RESTORE_KEY = SHIFTED + """
+    private static final String RESTORE_KEY = SCRIPT_PRELUDE + """
         local at = redis.call('PEXPIRETIME', KEYS[1])
         return shifted(at) and redis.call('PEXPIREAT', KEYS[1], original(at)) or 0
         """;
-    private static final String RESTORE_FIELDS = SHIFTED + """
+    private static final String RESTORE_FIELDS = SCRIPT_PRELUDE + """
         if redis.call('TYPE', KEYS[1]).ok ~= 'hash' then return {'0', 0} end
         local page = redis.call('HSCAN', KEYS[1], ARGV[1], 'COUNT', 500, 'NOVALUES')
         local count = 0
@@ -60,12 +64,12 @@ final class SuspendedExpiry {
         return hasFields;
     }
 
-    /** Keeps the order of deadlines, so that the options GT and LT decide as in the source. */
-    private long shift(long deadline, boolean isOfField) {
+    /** Shifts an expiry time. The shift preserves order, so the GT and LT options behave as on the source. */
+    private long shift(long deadline, boolean isFieldTtl) {
         if (isShifted(deadline)) {
             throw new FollowException("a TTL ends between the years 10889 and 19809, which --follow reserves");
         }
-        if (isOfField) {
+        if (isFieldTtl) {
             hasFields = true;
         } else {
             hasKeys = true;
@@ -77,7 +81,7 @@ final class SuspendedExpiry {
         return deadline >= SHIFT && deadline < 2 * SHIFT;
     }
 
-    /** The source's deadline for one that Synap has stored. */
+    /** Converts a stored expiry time back to the source's expiry time. */
     static long original(long stored) {
         return isShifted(stored) ? stored - SHIFT : stored;
     }
@@ -87,12 +91,12 @@ final class SuspendedExpiry {
         return isShifted(stored) && stored - SHIFT <= System.currentTimeMillis() + CLOCK_SKEW_MILLIS;
     }
 
-    /** @param deadline 0 for none */
-    long ofKey(long deadline) {
+    /** Shifts the expiry time of a key. @param deadline epoch milliseconds; 0 for none */
+    long shiftKeyExpiry(long deadline) {
         return deadline == 0 ? 0 : shift(deadline, false);
     }
 
-    RdbValueElement of(RdbValueElement item) {
+    RdbValueElement shiftFieldExpiry(RdbValueElement item) {
         return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long deadline) && deadline != 0
                 ? new RdbValueElement.Field(name, value, shift(deadline, true))
                 : item;
@@ -108,32 +112,32 @@ final class SuspendedExpiry {
             case "HSETEX" -> shiftOption(command, 2, true);
             case "RESTORE" -> shiftPayload(command);
             case "EXPIRE", "PEXPIRE", "EXPIREAT", "SETEX", "PSETEX", "HEXPIRE", "HPEXPIRE", "HEXPIREAT" ->
-                throw otherForm(command);
+                throw unsupportedTtlForm(command);
             default -> {
-                // It sets no deadline.
+                // Other commands do not set a TTL.
             }
         }
     }
 
-    private static FollowException otherForm(PropagatedCommand command) {
+    private static FollowException unsupportedTtlForm(PropagatedCommand command) {
         return new FollowException("Redis sends the TTL of " + command.name() + " in a form that is not supported");
     }
 
-    private void shiftOption(PropagatedCommand command, int from, boolean isOfField) {
+    private void shiftOption(PropagatedCommand command, int from, boolean isFieldTtl) {
         for (int i = from; i < command.words().size() && !command.word(i).equals("FIELDS"); i++) {
             switch (command.word(i)) {
-                case "PXAT" -> command.set(i + 1, shift(command.number(i + 1), isOfField));
+                case "PXAT" -> command.set(i + 1, shift(command.number(i + 1), isFieldTtl));
                 case "IFEQ", "IFNE" -> i++;
-                case "EX", "PX", "EXAT" -> throw otherForm(command);
+                case "EX", "PX", "EXAT" -> throw unsupportedTtlForm(command);
                 default -> {
-                    // Another option, or the number of PXAT.
+                    // Skips other options and the value of PXAT.
                 }
             }
         }
     }
 
     private void shiftPayload(PropagatedCommand restore) {
-        restore.set(2, ofKey(restore.number(2)));
+        restore.set(2, shiftKeyExpiry(restore.number(2)));
         byte[] payload = restore.words().get(3);
         if (RdbDumpPayload.hasFieldDeadlines(payload)) {
             DumpPayloadWriter shifted = new DumpPayloadWriter(true);
@@ -141,7 +145,7 @@ final class SuspendedExpiry {
                     new ByteArrayInputStream(payload),
                     payload.length,
                     RedisImportSource.STRING_BYTES_MAX,
-                    item -> shifted.add(of(item)));
+                    item -> shifted.add(shiftFieldExpiry(item)));
             restore.words().set(3, shifted.finish());
         }
     }

@@ -7,7 +7,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.function.Consumer;
 
-/** Tells whether two values have the same content. Deadlines and other times do not count. Confined to its owner. */
+/**
+ * A content digest for comparing two values. It sums per-element hashes, so only list order matters. TTLs and other
+ * timestamps are ignored. Confined to its owner.
+ */
 final class ValueDigest implements Consumer<RdbValueElement> {
 
     private final MessageDigest hash = sha256();

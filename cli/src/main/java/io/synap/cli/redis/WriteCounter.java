@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 /** Tells from INFO whether servers have executed writes between two readings. Stateless. */
 final class WriteCounter {
 
-    /** The later constant wins if servers differ. */
+    /** If servers report different results, the constant declared last takes precedence. */
     enum Change {
         NONE,
         /** The user may not read the counter, or a snapshot has reset it. */
@@ -39,14 +39,14 @@ final class WriteCounter {
         }
         String[] first = before.split(" ", -1);
         String[] second = after.split(" ", -1);
-        Change all = Change.NONE;
+        Change combined = Change.NONE;
         for (int i = 0; i < first.length; i++) {
-            // After a snapshot, a count of 0 says nothing about the time before it.
-            Change one = first[i].equals(second[i])
+            // A snapshot resets the counter, so 0 does not rule out writes before the snapshot.
+            Change nodeChange = first[i].equals(second[i])
                     ? Change.NONE
                     : second[i].startsWith("0/") ? Change.UNKNOWN : Change.WRITES;
-            all = one.compareTo(all) > 0 ? one : all;
+            combined = nodeChange.compareTo(combined) > 0 ? nodeChange : combined;
         }
-        return all;
+        return combined;
     }
 }

@@ -13,9 +13,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/** The commands on snapshots of requests. Stateless. */
+/** The CLI commands that inspect and replay captured HTTP requests (snapshots). Stateless. */
 public final class RequestReplayCliCommands {
-    /** Above the longest timeout of a replay. */
+    /** Exceeds the server's maximum replay timeout. */
     private static final Duration DEADLINE = Duration.ofMinutes(3);
 
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
@@ -23,13 +23,13 @@ public final class RequestReplayCliCommands {
     private static final CliParameter<String> TARGET =
             CliParameter.text("--target URL", "target", "Base URL of the service.");
     private static final CliParameter<List<String>> IGNORE =
-            CliParameter.texts("--ignore PATH", "ignore", "Path in JSON that is not compared; can be repeated.");
+            CliParameter.texts("--ignore PATH", "ignore", "JSON path to exclude from the comparison; can be repeated.");
     private static final CliParameter<Map<String, String>> HEADERS =
             CliParameter.pairs("--header NAME=VALUE", "", "Set a header; can be repeated.");
     private static final CliParameter<List<String>> REMOVED =
             CliParameter.texts("--remove-header NAME", "", "Leave out a header; can be repeated.");
     private static final CliParameter<String> BODY =
-            CliParameter.content("--body BODY", "", "Another body: a text, @FILE, or - for standard input.");
+            CliParameter.content("--body BODY", "", "Override the request body: text, @FILE, or - for standard input.");
 
     private RequestReplayCliCommands() {}
 
@@ -39,9 +39,9 @@ public final class RequestReplayCliCommands {
                         "list",
                         "List snapshots, the newest first.",
                         CliParameter.text("[PROJECT]", "project", ""),
-                        CliParameter.text("--search WORDS", "search", "Only those with all these words."),
+                        CliParameter.text("--search WORDS", "search", "Only snapshots that contain all these words."),
                         CliParameter.fields(
-                                "--filter NAME=VALUE", "filter", "Such as status__gte=500; can be repeated."))
+                                "--filter NAME=VALUE", "filter", "A filter such as status__gte=500; can be repeated."))
                 .lists(
                         "replay.list",
                         new TableColumns("id")
@@ -52,23 +52,23 @@ public final class RequestReplayCliCommands {
                                 .column("duration_ms"));
         replay.command("show", "Show a snapshot.", ID).calls("replay.get", CliResultPrinter.result());
         replay.command("delete", "Remove a snapshot.", ID).calls("replay.delete", CliResultPrinter.done("OK"));
-        replay.command("send", "Replay a snapshot. The exit code is 1 if the structure differs.", ID, TARGET)
+        replay.command("send", "Replay a snapshot. The exit code is 1 if the response structure differs.", ID, TARGET)
                 .with(HEADERS, REMOVED, BODY, IGNORE)
                 .with(
-                        CliParameter.pairs("--query NAME=VALUE", "query", "Set a parameter; can be repeated."),
-                        CliParameter.text("--path PATH", "path", "Another path."),
+                        CliParameter.pairs("--query NAME=VALUE", "query", "Set a query parameter; can be repeated."),
+                        CliParameter.text("--path PATH", "path", "Override the request path."),
                         CliParameter.choice(
                                 "--redacted WORD",
                                 "redacted",
-                                "What to do with placeholders: refuse, omit or send.",
+                                "How to handle redacted values: refuse, omit or send.",
                                 "refuse",
                                 "omit",
                                 "send"))
                 .runs(RequestReplayCliCommands::send);
-        replay.command("settings", "Show which snapshots a project keeps, and their counts.", PROJECT)
+        replay.command("settings", "Show a project's capture rules and snapshot counts.", PROJECT)
                 .calls("replay.get_settings", CliResultPrinter.result());
-        replay.command("configure", "Set the rules, the default target or the ignored paths.", PROJECT, TARGET, IGNORE)
-                .with(CliParameter.json("--rules JSON", "rules", "Such as [{\"status\":\"5xx\"},{\"sample\":0.01}]."))
+        replay.command("configure", "Set the capture rules, the default target or the ignored paths.", PROJECT, TARGET, IGNORE)
+                .with(CliParameter.json("--rules JSON", "rules", "Capture rules, such as [{\"status\":\"5xx\"},{\"sample\":0.01}]."))
                 .calls("replay.configure", CliResultPrinter.done("OK"));
         return replay;
     }

@@ -1,4 +1,4 @@
-/** The commands on snapshots of requests. */
+/** The CLI commands that inspect and replay captured HTTP requests. */
 @NullMarked
 package io.synap.cli.replay;
 

@@ -4,7 +4,7 @@ import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.output.TableColumns;
 
-/** The commands on records of HTTP requests. Stateless. */
+/** The CLI commands for HTTP request logs. Stateless. */
 public final class RequestLogCliCommands {
     private RequestLogCliCommands() {}
 

@@ -1,4 +1,4 @@
-/** The commands on records of HTTP requests. */
+/** The CLI commands for HTTP request logs. */
 @NullMarked
 package io.synap.cli.request;
 

@@ -43,8 +43,10 @@ public final class CliRespConnection implements AutoCloseable {
     private final OutputStream out;
 
     /**
-     * @param charset of the texts in commands and replies; ISO 8859-1 keeps all bytes
-     * @param advice ends the message if the server does not accept connections
+     * Connects to a server.
+     *
+     * @param charset the encoding of strings in commands and replies; ISO 8859-1 is binary-safe
+     * @param advice a hint that is appended to the error message if connecting fails
      */
     public CliRespConnection(ServerAddress server, TlsFiles tls, Duration timeout, Charset charset, String advice) {
         this.server = server;
@@ -70,7 +72,7 @@ public final class CliRespConnection implements AutoCloseable {
 
     public void logIn(CliCredentials login) {
         if (login.isPresent()) {
-            var _ = call(login.command().stream()
+            var _ = call(login.authCommand().stream()
                     .map(word -> word.getBytes(StandardCharsets.UTF_8))
                     .toArray());
         }
@@ -81,28 +83,31 @@ public final class CliRespConnection implements AutoCloseable {
         return receive();
     }
 
-    /** Sends a command at the latest with the next {@link #receive}. A word is a byte array, or is converted to a text. */
+    /**
+     * Buffers a command, which the next {@link #receive} flushes at the latest. Byte arrays are sent unchanged; other
+     * arguments are converted to strings.
+     */
     public void send(List<?> words) {
         try {
-            out.write(head('*', words.size()));
+            out.write(header('*', words.size()));
             for (Object word : words) {
                 byte[] bytes =
                         word instanceof byte[] raw ? raw : word.toString().getBytes(charset);
-                out.write(head('$', bytes.length));
+                out.write(header('$', bytes.length));
                 out.write(bytes);
                 out.write(LINE_END);
             }
         } catch (IOException e) {
-            throw lost(e);
+            throw connectionFailure(e);
         }
     }
 
     public Value receive() {
         try {
             out.flush();
-            return reply(line(), 0);
+            return readReply(readLine(), 0);
         } catch (IOException e) {
-            throw lost(e);
+            throw connectionFailure(e);
         }
     }
 
@@ -115,21 +120,21 @@ public final class CliRespConnection implements AutoCloseable {
     public boolean receive(ObjLongConsumer<InputStream> reader) {
         try {
             out.flush();
-            String line = line();
+            String line = readLine();
             if (!line.startsWith("$") || line.startsWith("$-")) {
-                return !reply(line, 0).isNull();
+                return !readReply(line, 0).isNull();
             }
-            Bulk bulk = new Bulk(number(line.substring(1)));
+            Bulk bulk = new Bulk(parseInteger(line.substring(1)));
             try {
-                reader.accept(bulk, bulk.left);
+                reader.accept(bulk, bulk.remaining);
             } catch (IllegalArgumentException e) {
-                in.skipNBytes(bulk.left + LINE_END.length);
+                in.skipNBytes(bulk.remaining + LINE_END.length);
                 throw e;
             }
-            in.skipNBytes(bulk.left + LINE_END.length);
+            in.skipNBytes(bulk.remaining + LINE_END.length);
             return true;
         } catch (IOException e) {
-            throw lost(e);
+            throw connectionFailure(e);
         }
     }
 
@@ -137,23 +142,23 @@ public final class CliRespConnection implements AutoCloseable {
     public String receiveLine() {
         try {
             out.flush();
-            String line = line();
+            String line = readLine();
             while (line.isEmpty()) {
-                line = line();
+                line = readLine();
             }
             if (line.startsWith("-")) {
                 throw errorOf(line.substring(1));
             }
             return line;
         } catch (IOException e) {
-            throw lost(e);
+            throw connectionFailure(e);
         }
     }
 
     /** Receives up to {@code length} bytes as they are; returns how many, or 0 if none arrive in time. */
     public int receiveBytes(byte[] target, int length, Duration wait) {
         try {
-            int usual = socket.getSoTimeout();
+            int previousTimeout = socket.getSoTimeout();
             socket.setSoTimeout((int) wait.toMillis());
             int read;
             try {
@@ -164,10 +169,10 @@ public final class CliRespConnection implements AutoCloseable {
             if (read < 0) {
                 throw new EOFException();
             }
-            socket.setSoTimeout(usual);
+            socket.setSoTimeout(previousTimeout);
             return read;
         } catch (IOException e) {
-            throw lost(e);
+            throw connectionFailure(e);
         }
     }
 
@@ -176,15 +181,15 @@ public final class CliRespConnection implements AutoCloseable {
         try {
             out.flush();
         } catch (IOException e) {
-            throw lost(e);
+            throw connectionFailure(e);
         }
     }
 
     private final class Bulk extends InputStream {
-        private long left;
+        private long remaining;
 
         Bulk(long length) {
-            left = length;
+            remaining = length;
         }
 
         @Override
@@ -195,23 +200,23 @@ public final class CliRespConnection implements AutoCloseable {
 
         @Override
         public int read(byte[] target, int offset, int length) {
-            if (left == 0) {
+            if (remaining == 0) {
                 return -1;
             }
             try {
-                int read = in.read(target, offset, (int) Math.min(length, left));
+                int read = in.read(target, offset, (int) Math.min(length, remaining));
                 if (read < 0) {
                     throw new EOFException();
                 }
-                left -= read;
+                remaining -= read;
                 return read;
             } catch (IOException e) {
-                throw lost(e);
+                throw connectionFailure(e);
             }
         }
     }
 
-    private SynapClientException lost(IOException failure) {
+    private SynapClientException connectionFailure(IOException failure) {
         if (failure instanceof SocketTimeoutException) {
             return SynapClientException.of(
                     ClientFault.DEADLINE_PASSED, "no answer arrived from " + server + " within the deadline", failure);
@@ -220,23 +225,23 @@ public final class CliRespConnection implements AutoCloseable {
         return SynapClientException.of(ClientFault.CONNECTION_LOST, server + ": " + reason, failure);
     }
 
-    private static byte[] head(char kind, int count) {
+    private static byte[] header(char kind, int count) {
         return (kind + Integer.toString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII);
     }
 
-    private Value reply(String line, int depth) throws IOException {
+    private Value readReply(String line, int depth) throws IOException {
         String rest = line.isEmpty() ? "" : line.substring(1);
         return switch (line.isEmpty() ? ' ' : line.charAt(0)) {
             case '+' -> new Value.Text(rest);
-            case ':' -> new Value.Whole(number(rest));
+            case ':' -> new Value.Whole(parseInteger(rest));
             case '-' -> throw errorOf(rest);
-            case '$' -> bulk(count(rest, BULK_BYTES_MAX));
-            case '*' -> list(count(rest, ELEMENTS_MAX), depth);
+            case '$' -> readBulkString(parseLength(rest, BULK_BYTES_MAX));
+            case '*' -> readArray(parseLength(rest, ELEMENTS_MAX), depth);
             default -> throw protocolError();
         };
     }
 
-    private static long number(String text) {
+    private static long parseInteger(String text) {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
@@ -251,15 +256,15 @@ public final class CliRespConnection implements AutoCloseable {
                 : SynapClientException.ofServer(text.substring(0, space), text.substring(space + 1));
     }
 
-    private static int count(String text, int max) {
-        long count = number(text);
+    private static int parseLength(String text, int max) {
+        long count = parseInteger(text);
         if (count < -1 || count > max) {
             throw protocolError();
         }
         return (int) count;
     }
 
-    private Value bulk(int length) throws IOException {
+    private Value readBulkString(int length) throws IOException {
         if (length < 0) {
             return Value.nothing();
         }
@@ -270,18 +275,18 @@ public final class CliRespConnection implements AutoCloseable {
         return new Value.Text(new String(bytes, 0, length, charset));
     }
 
-    private Value list(int count, int depth) throws IOException {
+    private Value readArray(int count, int depth) throws IOException {
         if (depth == DEPTH_MAX) {
             throw protocolError();
         }
         List<Value> elements = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            elements.add(reply(line(), depth + 1));
+            elements.add(readReply(readLine(), depth + 1));
         }
         return count < 0 ? Value.nothing() : new Value.Sequence(elements);
     }
 
-    private String line() throws IOException {
+    private String readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int each = in.read(); each != '\n'; each = in.read()) {
             if (each < 0) {

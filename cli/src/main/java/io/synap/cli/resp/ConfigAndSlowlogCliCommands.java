@@ -32,7 +32,7 @@ public final class ConfigAndSlowlogCliCommands {
     public static final CliParameter<String> ADDRESS = CliParameter.text(
             "--resp HOST:PORT",
             "",
-            "Address of the Redis protocol, with TLS rediss://HOST:PORT; default: $SYNAP_RESP, then that of the"
+            "RESP address, or rediss://HOST:PORT for TLS; default: $SYNAP_RESP, then the RESP port of the"
                     + " server.");
     private static final CliParameter<String> PATTERN = CliParameter.text(
                     "[PATTERN]", "", "A pattern such as max*; default: all settings.")
@@ -85,7 +85,7 @@ public final class ConfigAndSlowlogCliCommands {
                     run.output().rows(List.of("id", "at", "micros", "command", "client"), rows);
                     return ExitCodes.OK;
                 });
-        slowLog.command("reset", "Clear the list.", ADDRESS)
+        slowLog.command("reset", "Clear the slow log.", ADDRESS)
                 .runs(run -> done("OK").print(run, call(run, "SLOWLOG", "RESET")));
         return slowLog;
     }
@@ -97,7 +97,7 @@ public final class ConfigAndSlowlogCliCommands {
             rows.add(new CliResultBuilder()
                     .value("name", settings.get(i))
                     .value("value", settings.get(i + 1))
-                    .make());
+                    .build());
         }
         run.output().rows(List.of("name", "value"), rows);
         return rows.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
@@ -112,14 +112,14 @@ public final class ConfigAndSlowlogCliCommands {
                         "command",
                         entry.get(3).elements().stream().map(Value::text).collect(Collectors.joining(" ")))
                 .value("client", entry.size() > 4 ? entry.get(4) : Value.nothing())
-                .make();
+                .build();
     }
 
     private static Value call(CliInvocation run, Object... words) {
         ServerAddress address = address(run);
         try (CliRespConnection connection =
                 new CliRespConnection(address, run.tls(), run.deadline(), StandardCharsets.UTF_8, ADVICE)) {
-            connection.logIn(run.login());
+            connection.logIn(run.credentials());
             return connection.call(words);
         }
     }
@@ -132,14 +132,14 @@ public final class ConfigAndSlowlogCliCommands {
             return ServerAddress.parse(configured.get(), PORT_DEFAULT);
         }
         ServerAddress first = ServerAddress.parse(run.servers().getFirst());
-        // The default ports belong together, also if the server has no HTTP.
+        // The default HTTP port implies the default RESP port. This also works if the server has HTTP disabled.
         return first.port() == ServerAddress.PORT_DEFAULT && !first.secure()
                 ? new ServerAddress(false, first.host(), PORT_DEFAULT)
-                : askServer(run);
+                : discoverRespAddress(run);
     }
 
-    /** On a machine with several servers, the default port is that of another one. */
-    private static ServerAddress askServer(CliInvocation run) {
+    /** Asks the server for its RESP port, because the default port may belong to another server on the same host. */
+    private static ServerAddress discoverRespAddress(CliInvocation run) {
         ServerAddress server = ServerAddress.firstListening(run.servers());
         Map<String, String> settings = new HashMap<>();
         try {
@@ -154,12 +154,12 @@ public final class ConfigAndSlowlogCliCommands {
                 throw e;
             }
         }
-        return derive(server, settings, run.login().isPresent());
+        return derive(server, settings, run.credentials().isPresent());
     }
 
-    /** The address that follows from a server's settings, which are empty if the user may not read them. */
+    /** Derives the RESP address from the server's settings, which are empty if the user may not read them. */
     static ServerAddress derive(ServerAddress server, Map<String, String> settings, boolean hasLogin) {
-        // Behind a proxy or a mapped port, the server's own ports say nothing.
+        // Behind a proxy or port mapping, the server's configured ports do not apply.
         boolean isDirect = Integer.toString(server.port()).equals(settings.get("http.port"));
         ServerAddress resp = isDirect
                 ? new ServerAddress(

@@ -1,4 +1,4 @@
-/** The commands that use the Redis protocol, because the server has no other way to do the same. */
+/** The CLI's RESP connection, and the commands that are only available over RESP. */
 @NullMarked
 package io.synap.cli.resp;
 

@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The commands on rooms. Stateless. */
+/** The CLI commands for rooms (event streams). Stateless. */
 public final class RoomCliCommands {
     private static final long PAGE_MAX = 500;
 
@@ -73,7 +73,7 @@ public final class RoomCliCommands {
                         .print(run, run.call(run.has(ONLY_NEW) ? "stream.create" : "stream.get_or_create")));
         addEvents(stream);
         addRooms(stream);
-        addCauses(stream);
+        addCorrelationCommands(stream);
         return stream.add(SharedGroupCliCommands.group());
     }
 
@@ -105,7 +105,7 @@ public final class RoomCliCommands {
                         CliParameter.flag("--create", "create", "Create the room if it does not exist."),
                         PRESENCE,
                         MEMBER)
-                .with(CliSubscriptionPrinter.ALL)
+                .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .runs(RoomCliCommands::tail);
     }
 
@@ -121,9 +121,9 @@ public final class RoomCliCommands {
                     return result().print(
                                     run,
                                     new CliResultBuilder()
-                                            .all(info)
+                                            .addAll(info)
                                             .value("subscribers", subscribers)
-                                            .make());
+                                            .build());
                 });
         stream.command("trim", "Remove the oldest events. Requires one of the first five options.", ROOM)
                 .oneOf(
@@ -141,12 +141,12 @@ public final class RoomCliCommands {
                 .calls("stream.xtrim", count("removed", "events removed"));
         stream.command("remove", "Remove one event.", ROOM, OFFSET).calls("stream.xdel", done("removed"));
         stream.command("delete", "Delete a room with its events and groups.", ROOM)
-                .with(CliParameter.flag("--force", "force", "Also if it is an internal room of the server."))
+                .with(CliParameter.flag("--force", "force", "Delete the room even if the server uses it internally."))
                 .calls("stream.delete", done("deleted"))
                 .confirm("Delete room '%s' with its events and groups?");
     }
 
-    private static void addCauses(CliCommandGroup stream) {
+    private static void addCorrelationCommands(CliCommandGroup stream) {
         stream.command("correlated", "List the events with a correlation ID, in all rooms or in one.")
                 .with(CliParameter.text("CORRELATION-ID", "correlation_id", ""), ONLY_ROOM, CliPageFetcher.LIMIT)
                 .runs(run -> CliPageFetcher.print(
@@ -159,7 +159,7 @@ public final class RoomCliCommands {
     private static int publish(CliInvocation run) {
         if (StdinBatchPublisher.isUsed(run)) {
             if (run.has(DATA) || run.has(STREAM_ID)) {
-                throw run.misused("use either DATA or one of --batch and --lines");
+                throw run.usageError("use either DATA or one of --batch and --lines");
             }
             return StdinBatchPublisher.publish(run, "stream.mpublish", "events", "data", "events");
         }
@@ -184,10 +184,10 @@ public final class RoomCliCommands {
                     run.request().number("limit", limit == 0 ? PAGE_MAX : Math.min(PAGE_MAX, limit - events.size()));
             start.ifPresent(from -> request.text("from", from));
             Value page = run.call("stream.read", request);
-            List<Value> found = page.get("data").elements();
-            events.addAll(found);
+            List<Value> pageEvents = page.get("data").elements();
+            events.addAll(pageEvents);
             Value metadata = page.get("metadata");
-            hasMore = metadata.get("more").flag() && !found.isEmpty();
+            hasMore = metadata.get("more").flag() && !pageEvents.isEmpty();
             start = hasMore
                     ? Optional.of(Long.toString(metadata.get("next_offset").integer()))
                     : start;
@@ -196,7 +196,7 @@ public final class RoomCliCommands {
             CliEventFormatter.columns().print(output, events);
         }
         if (hasMore) {
-            output.note("there is more; it goes on --from " + start.orElse("first"));
+            output.note("there are more events; continue with --from " + start.orElse("first"));
         }
         return events.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
@@ -207,6 +207,6 @@ public final class RoomCliCommands {
             request.flag("presence", true);
         }
         return CliSubscriptionPrinter.print(
-                run, "stream.subscribe", request, "following the room; Ctrl-C ends it", CliEventFormatter::describe);
+                run, "stream.subscribe", request, "following the room; press Ctrl-C to stop", CliEventFormatter::describe);
     }
 }

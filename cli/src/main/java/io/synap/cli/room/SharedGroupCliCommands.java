@@ -15,13 +15,13 @@ import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 
-/** The commands on groups that share the events of a room. Stateless. */
+/** The CLI commands for shared consumer groups, whose consumers compete for a room's events. Stateless. */
 final class SharedGroupCliCommands {
     private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group", "");
     private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
             "RECEIPT...", "receipts", "A receipt that receive printed, or an offset for the current delivery.");
     private static final CliParameter<String> ERROR =
-            CliParameter.text("--error TEXT", "error", "The reason, which is stored.");
+            CliParameter.text("--error TEXT", "error", "Error message to record for the delivery.");
     private static final CliParameter<List<Long>> OFFSETS = CliParameter.numbers("[OFFSET...]", "offsets", "");
 
     private static final TableColumns GROUPS = new TableColumns(
@@ -81,7 +81,7 @@ final class SharedGroupCliCommands {
                         "Whether retention keeps events that the group has not acknowledged."))
                 .with(CliParameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
                 .with(CliParameter.number("--pending-max N", "pending_max", "Maximum number of unacknowledged events."))
-                .calls("stream.group_create", done("the group is there"));
+                .calls("stream.group_create", done("created or updated"));
         group.command("show", "Show the settings, position, consumers and statistics of a group.")
                 .with(RoomCliCommands.ROOM, GROUP)
                 .calls("stream.group", result());
@@ -108,8 +108,8 @@ final class SharedGroupCliCommands {
                 .with(RoomCliCommands.ROOM, GROUP, RECEIPTS)
                 .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
                 .with(CliParameter.flag("--backoff", "backoff", "Wait for the group's backoff."), ERROR)
-                .calls("stream.nack", batch("given back"));
-        group.command("reject", "Turn events into dead letters of the group.")
+                .calls("stream.nack", batch("requeued"));
+        group.command("reject", "Move events to the group's dead letters.")
                 .with(RoomCliCommands.ROOM, GROUP, RECEIPTS, ERROR)
                 .calls("stream.reject", batch("rejected"));
         group.command("extend", "Extend leases.", RoomCliCommands.ROOM, GROUP, RECEIPTS)
@@ -159,8 +159,8 @@ final class SharedGroupCliCommands {
     }
 
     private static int purge(CliInvocation run) {
-        if (run.has(OFFSETS) && DeadLetterCliActions.areFiltered(run)) {
-            throw run.misused("use either arguments or options to select dead letters");
+        if (run.has(OFFSETS) && DeadLetterCliActions.hasFilter(run)) {
+            throw run.usageError("use either arguments or options to select dead letters");
         }
         return count("purged", "dead letters removed").print(run, run.call("stream.purge"));
     }

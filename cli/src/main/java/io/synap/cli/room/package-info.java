@@ -1,4 +1,4 @@
-/** The commands on rooms, and on the groups that share their events. */
+/** The CLI commands for rooms and their shared consumer groups. */
 @NullMarked
 package io.synap.cli.room;
 

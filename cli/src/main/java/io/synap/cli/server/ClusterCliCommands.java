@@ -10,7 +10,7 @@ import io.synap.cli.command.ExitCodes;
 import io.synap.client.wire.Value;
 import java.util.List;
 
-/** The group {@code cluster}: servers that replicate with Raft. Stateless. */
+/** The {@code cluster} commands, which manage a Raft cluster. Stateless. */
 public final class ClusterCliCommands {
     private static final List<String> COLUMNS = List.of("name", "address", "role", "answers", "behind", "version");
 
@@ -39,14 +39,14 @@ public final class ClusterCliCommands {
                         "remove",
                         "Remove a member, whose server then stops. Its data stays in its folder; the others continue.",
                         NODE)
-                .calls("cluster.remove", done(result -> "the server is no member of the cluster any more"));
+                .calls("cluster.remove", done(result -> "the server was removed from the cluster"));
         ShardingCliCommands.addTo(cluster);
         return cluster;
     }
 
     private static int printDrain(CliInvocation run, Value result) {
         String changed = run.find(TO).orElse("another member") + " leads";
-        String unchanged = run.find(TO).isPresent() ? "the leader need not change" : "it does not lead";
+        String unchanged = run.find(TO).isPresent() ? "the leader need not change" : "the member is not the leader";
         return done(result.get("changed").flag() ? changed : unchanged + ", so there is nothing to do")
                 .print(run, result);
     }
@@ -55,7 +55,7 @@ public final class ClusterCliCommands {
     private static int status(CliInvocation run) {
         Value status = CliHttpClient.json(run, "GET", "/api/v1/cluster", run.deadline());
         List<Value> members = status.get("members").elements();
-        boolean led = !status.get("leader").text().isEmpty();
+        boolean hasLeader = !status.get("leader").text().isEmpty();
         if (run.output().isJson()) {
             run.output().result(status);
         } else {
@@ -66,11 +66,11 @@ public final class ClusterCliCommands {
                 Value limits = member.get("other_limits");
                 for (Value limit : limits.isNull() ? List.<Value>of() : limits.elements()) {
                     run.output()
-                            .note(member.get("name").text() + " has another limit than the leader, " + limit.text());
+                            .note(member.get("name").text() + " has a different limit than the leader, " + limit.text());
                 }
             }
-            if (!led) {
-                run.output().note("the cluster has no leader; a majority of the members has to run");
+            if (!hasLeader) {
+                run.output().note("the cluster has no leader; a quorum of the members must be running");
             }
             long voters = members.stream()
                     .filter(each -> !each.get("role").text().equals("spare"))
@@ -81,8 +81,8 @@ public final class ClusterCliCommands {
                                 + " remove one");
             }
         }
-        boolean complete =
-                led && members.stream().allMatch(each -> each.get("answers").flag());
-        return complete ? ExitCodes.OK : ExitCodes.NEGATIVE;
+        boolean isHealthy =
+                hasLeader && members.stream().allMatch(each -> each.get("answers").flag());
+        return isHealthy ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 }

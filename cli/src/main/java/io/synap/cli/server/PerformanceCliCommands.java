@@ -14,7 +14,7 @@ import java.util.List;
 
 /** The commands of the performance monitor. Stateless. */
 public final class PerformanceCliCommands {
-    /** A member of a cluster answers these routes itself. */
+    /** These routes are node-local: a cluster member does not forward them to the leader. */
     private static final String PATH = "/api/v1/performance";
 
     private static final CliParameter<Boolean> HTML =
@@ -28,11 +28,11 @@ public final class PerformanceCliCommands {
     private PerformanceCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup all =
+        CliCommandGroup performance =
                 new CliCommandGroup("performance", "Compare the server with its thresholds and baselines.");
-        all.command("show", "Show resources, operations and findings. Exit code 1 if something is over its threshold.")
+        performance.command("show", "Show resources, operations and findings. Exit code 1 if something is over its threshold.")
                 .runs(PerformanceCliCommands::show);
-        all.command("report", "Print a report with the history, as JSON or HTML.", HTML)
+        performance.command("report", "Print a report with the history, as JSON or HTML.", HTML)
                 .runs(run -> {
                     String path = PATH + "/report?format=" + (run.has(HTML) ? "html" : "json");
                     return CliResultPrinter.raw(
@@ -40,18 +40,18 @@ public final class PerformanceCliCommands {
                             CliHttpClient.text(run, "GET", path, "", run.deadline())
                                     .getBytes(StandardCharsets.UTF_8));
                 });
-        return all.add(baselines()).add(metrics());
+        return performance.add(baselines()).add(metrics());
     }
 
     private static int show(CliInvocation run) {
-        Value now = CliHttpClient.json(run, "GET", PATH, run.deadline());
+        Value status = CliHttpClient.json(run, "GET", PATH, run.deadline());
         if (run.output().isJson()) {
-            run.output().result(now);
+            run.output().result(status);
         } else {
-            print(run, now.get("resources"), "name", "percent", "threshold_percent", "level");
+            print(run, status.get("resources"), "name", "percent", "threshold_percent", "level");
             print(
                     run,
-                    now.get("operations"),
+                    status.get("operations"),
                     "operation",
                     "count",
                     "mean_ms",
@@ -59,9 +59,9 @@ public final class PerformanceCliCommands {
                     "baseline_ms",
                     "change_percent",
                     "level");
-            print(run, now.get("findings"), "level", "summary");
+            print(run, status.get("findings"), "level", "summary");
         }
-        return now.get("findings").elements().isEmpty() ? ExitCodes.OK : ExitCodes.NEGATIVE;
+        return status.get("findings").elements().isEmpty() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
     private static void print(CliInvocation run, Value rows, String... columns) {
@@ -73,18 +73,18 @@ public final class PerformanceCliCommands {
 
     private static CliCommandGroup baselines() {
         CliCommandGroup baselines = new CliCommandGroup("baselines", "Manage latency baselines.");
-        baselines.command("list", "List the baselines in force.").calls("performance.list_baselines", BASELINES);
+        baselines.command("list", "List the active baselines.").calls("performance.list_baselines", BASELINES);
         baselines
                 .command(
                         "set",
                         "Set the baseline of an operation's mean latency.",
-                        CliParameter.text("OPERATION", "operation", "Such as kv.get or custom.checkout_seconds."),
+                        CliParameter.text("OPERATION", "operation", "Operation name, such as kv.get or custom.checkout_seconds."),
                         CliParameter.json("MILLISECONDS", "mean_ms", ""))
                 .calls("performance.set_baseline", CliResultPrinter.done("OK"));
         baselines
                 .command(
                         "capture",
-                        "Make the present means the baselines. Exit code 1 if none has enough samples.",
+                        "Capture the current mean latencies as baselines. Exit code 1 if none has enough samples.",
                         OPERATION)
                 .calls(
                         "performance.capture_baselines",
@@ -106,22 +106,22 @@ public final class PerformanceCliCommands {
                                     .value("labels", series.get("labels"))
                                     .value("value", series.get("value"))
                                     .value("count", series.get("count"))
-                                    .make()))
+                                    .build()))
                     .toList();
             run.output().rows(List.of("name", "type", "labels", "value", "count"), rows);
             return ExitCodes.OK;
         });
         metrics.command(
                         "record",
-                        "Add to a counter, set a gauge, or count a value in a histogram.",
+                        "Add to a counter, set a gauge, or record a histogram observation.",
                         CliParameter.choice(
                                 "TYPE", "type", "counter, gauge or histogram.", "counter", "gauge", "histogram"),
                         NAME,
                         CliParameter.json("[VALUE]", "value", "For a counter, the default is 1."),
                         CliParameter.pairs("--label NAME=VALUE", "labels", "Label of the series; can be repeated."),
-                        CliParameter.text("--about TEXT", "help", "What the metric means."),
+                        CliParameter.text("--about TEXT", "help", "Help text of the metric."),
                         CliParameter.json(
-                                "--buckets JSON", "buckets", "Upper bounds of a histogram, such as [0.1,1,10]."))
+                                "--buckets JSON", "buckets", "Upper bounds of the histogram buckets, such as [0.1,1,10]."))
                 .calls("performance.record_metric", CliResultPrinter.done("OK"));
         metrics.command("delete", "Delete a metric with all its series. Exit code 1 if it does not exist.", NAME)
                 .calls(

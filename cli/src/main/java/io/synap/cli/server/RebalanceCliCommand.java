@@ -21,7 +21,7 @@ final class RebalanceCliCommand {
     private static final Duration REQUEST_TIME_MAX = Duration.ofSeconds(30);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Longer than a failover or a restart takes. */
+    /** How long polling tolerates an unavailable cluster. This exceeds the duration of a failover or restart. */
     private static final long UNAVAILABLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
     private static final List<String> MOVE_COLUMNS = List.of("shard", "from", "to", "bytes", "state");
@@ -35,14 +35,14 @@ final class RebalanceCliCommand {
     private static final CliParameter<Boolean> STATUS =
             CliParameter.flag("--status", "", "Show the running or the last rebalance.");
     private static final CliParameter<Boolean> CANCEL =
-            CliParameter.flag("--cancel", "", "End the running rebalance after its present migration.");
+            CliParameter.flag("--cancel", "", "Cancel the running rebalance after its current migration.");
 
     private RebalanceCliCommand() {}
 
     static void addTo(CliCommandGroup cluster) {
         cluster.command(
                         "rebalance",
-                        "Even out the bytes of all shard groups. Exit code 1 if that is not possible.",
+                        "Balance the data size across shard groups. Exit code 1 if that is not possible.",
                         WITHOUT,
                         DRY_RUN,
                         STATUS,
@@ -51,13 +51,13 @@ final class RebalanceCliCommand {
     }
 
     private static int run(CliInvocation run) {
-        List<Long> without = run.find(WITHOUT).orElse(List.of());
+        List<Long> drainedGroups = run.find(WITHOUT).orElse(List.of());
         boolean isDryRun = run.has(DRY_RUN);
-        if (Stream.of(run.has(STATUS), run.has(CANCEL), isDryRun || !without.isEmpty())
-                        .filter(given -> given)
+        if (Stream.of(run.has(STATUS), run.has(CANCEL), isDryRun || !drainedGroups.isEmpty())
+                        .filter(isSet -> isSet)
                         .count()
                 > 1) {
-            throw run.misused("--status and --cancel take no other option");
+            throw run.usageError("--status and --cancel take no other option");
         }
         if (run.has(STATUS)) {
             show(run, request(run, "GET", PATH, ""));
@@ -68,10 +68,10 @@ final class RebalanceCliCommand {
             run.output().done(last, summary(last));
             return ExitCodes.OK;
         }
-        if (!haveLeaders(run, without)) {
+        if (!haveLeaders(run, drainedGroups)) {
             return ExitCodes.NEGATIVE;
         }
-        Value rebalance = request(run, "POST", PATH, "{\"without\":" + without + ",\"dry_run\":" + isDryRun + "}");
+        Value rebalance = request(run, "POST", PATH, "{\"without\":" + drainedGroups + ",\"dry_run\":" + isDryRun + "}");
         if (isDryRun) {
             show(run, rebalance);
             return exitCode(rebalance);
@@ -79,7 +79,7 @@ final class RebalanceCliCommand {
         return follow(run, rebalance);
     }
 
-    private static boolean haveLeaders(CliInvocation run, List<Long> without) {
+    private static boolean haveLeaders(CliInvocation run, List<Long> drainedGroups) {
         List<Value> groups = ShardingCliCommands.groups(run);
         for (Value group : groups) {
             if (group.get("leader").text().isEmpty()) {
@@ -89,8 +89,8 @@ final class RebalanceCliCommand {
         }
         List<Long> numbers =
                 groups.stream().map(each -> each.get("group").integer()).toList();
-        if (!numbers.containsAll(without) || without.containsAll(numbers)) {
-            throw run.misused("--without names some of the groups " + numbers + ", but not all");
+        if (!numbers.containsAll(drainedGroups) || drainedGroups.containsAll(numbers)) {
+            throw run.usageError("--without must name some of the groups " + numbers + ", but not all");
         }
         return true;
     }
@@ -112,14 +112,14 @@ final class RebalanceCliCommand {
         run.output().done(rebalance, summary(rebalance));
     }
 
-    /** The columns of history are shown if there is any. */
-    private static List<String> columns(List<String> always, List<Value> rows, String... history) {
+    /** Adds the disk columns only if some row has data on disk. */
+    private static List<String> columns(List<String> baseColumns, List<Value> rows, String... diskColumns) {
         return rows.stream().allMatch(row -> diskBytes(row, "disk_bytes") == 0)
-                ? always
-                : Stream.concat(always.stream(), Stream.of(history)).toList();
+                ? baseColumns
+                : Stream.concat(baseColumns.stream(), Stream.of(diskColumns)).toList();
     }
 
-    /** A server without history omits these fields. */
+    /** Returns 0 if the field is absent, as it is on servers without on-disk stream history. */
     private static long diskBytes(Value object, String field) {
         return object.get(field).isNull() ? 0 : object.get(field).integer();
     }
@@ -159,12 +159,12 @@ final class RebalanceCliCommand {
             last = next;
         }
         noteObstacles(run, last);
-        String rest = last.get("state").text().equals("cancelled") ? "; it was cancelled" : "; others have to stay";
+        String suffix = last.get("state").text().equals("cancelled") ? "; it was cancelled" : "; other shards cannot be moved";
         run.output()
                 .done(
                         last,
                         "moved shards: " + last.get("moved").integer()
-                                + (last.get("even").flag() ? "" : rest));
+                                + (last.get("even").flag() ? "" : suffix));
         return exitCode(last);
     }
 
@@ -205,7 +205,7 @@ final class RebalanceCliCommand {
         }
     }
 
-    /** Over HTTP, which is not interrupted when the leader of the server's group changes. */
+    /** Uses HTTP, which is not interrupted by a leader change in the server's shard group. */
     private static Value request(CliInvocation run, String method, String path, String body) {
         return CliHttpClient.json(run, method, path, body, run.deadlineOr(REQUEST_TIME_MAX));
     }

@@ -11,7 +11,7 @@ import io.synap.client.wire.Value;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The group {@code replica}: copies of the data on other servers. Stateless. */
+/** The {@code replica} commands, which manage primary-replica replication. Stateless. */
 public final class ReplicaCliCommands {
     private static final List<String> COLUMNS =
             List.of("server", "role", "state", "operations", "behind", "bytes", "seconds", "unsynced");
@@ -21,7 +21,7 @@ public final class ReplicaCliCommands {
     private static final CliParameter<Boolean> REPLACE = CliParameter.flag(
             "--replace",
             "replace",
-            "Replace local data whose history is unrelated to the primary's; it is kept in a folder.");
+            "Replace local data whose history is unrelated to the primary's; the old data is moved to a backup directory.");
 
     private ReplicaCliCommands() {}
 
@@ -47,38 +47,38 @@ public final class ReplicaCliCommands {
     }
 
     private static int list(CliInvocation run) {
-        Value all = run.call("replication.info");
+        Value info = run.call("replication.info");
         List<Value> links = new ArrayList<>();
-        Value primary = all.get("primary");
+        Value primary = info.get("primary");
         if (!primary.isNull()) {
             links.add(new CliResultBuilder()
                     .value("server", primary.get("address"))
                     .text("role", "primary")
                     .value("state", primary.get("stage"))
-                    .make());
+                    .build());
         }
-        all.get("replicas").elements().forEach(each -> links.add(replica(each)));
+        info.get("replicas").elements().forEach(each -> links.add(replicaRow(each)));
         if (run.output().isJson()) {
-            run.output().result(all);
+            run.output().result(info);
         } else {
             List<Value> rows = new ArrayList<>(links);
             rows.addFirst(new CliResultBuilder()
                     .text("server", "this server")
-                    .value("role", all.get("role"))
-                    .value("operations", all.get("operations"))
-                    .make());
+                    .value("role", info.get("role"))
+                    .value("operations", info.get("operations"))
+                    .build());
             run.output().rows(COLUMNS, rows);
             String problem = primary.isNull() ? "" : primary.get("problem").text();
             if (!problem.isEmpty()) {
                 run.output().note("the primary cannot be followed: " + problem);
             }
         }
-        boolean complete =
+        boolean allStreaming =
                 links.stream().allMatch(link -> link.get("state").text().equals("streaming"));
-        return complete ? ExitCodes.OK : ExitCodes.NEGATIVE;
+        return allStreaming ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static Value replica(Value replica) {
+    private static Value replicaRow(Value replica) {
         Value applied = replica.get("lag").get("applied");
         return new CliResultBuilder()
                 .value("server", replica.get("name"))
@@ -89,6 +89,6 @@ public final class ReplicaCliCommands {
                 .value("bytes", applied.get("bytes"))
                 .value("seconds", applied.get("seconds"))
                 .value("unsynced", replica.get("lag").get("synced").get("operations"))
-                .make();
+                .build();
     }
 }

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The commands on the server itself. Stateless. */
+/** The CLI commands for server status and administration. Stateless. */
 public final class ServerCliCommands {
     private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(30);
     private static final List<String> CLIENT_COLUMNS = List.of("id", "protocol", "addr", "name", "age", "idle");
@@ -86,11 +86,11 @@ public final class ServerCliCommands {
         if (run.has(RAW)) {
             return CliResultPrinter.raw(run, text.getBytes(StandardCharsets.UTF_8));
         }
-        String wanted = run.get(METRIC);
+        String nameFilter = run.get(METRIC);
         List<Value> rows = text.lines()
                 .map(SAMPLE::matcher)
                 .filter(Matcher::matches)
-                .filter(sample -> sample.group(1).contains(wanted))
+                .filter(sample -> sample.group(1).contains(nameFilter))
                 .filter(sample -> run.has(WITH_BUCKETS) || !sample.group(1).endsWith("_bucket"))
                 .map(ServerCliCommands::row)
                 .toList();
@@ -104,7 +104,7 @@ public final class ServerCliCommands {
                 .text("name", sample.group(1))
                 .text("labels", labels)
                 .value("value", number(sample.group(3)))
-                .make();
+                .build();
     }
 
     private static Value number(String text) {

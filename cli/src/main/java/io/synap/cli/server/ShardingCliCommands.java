@@ -14,30 +14,30 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The commands of the group {@code cluster} about its shard groups, and their shards. Stateless. */
+/** The {@code cluster} subcommands for shard groups and shard migration. Stateless. */
 final class ShardingCliCommands {
 
     private static final List<String> COLUMNS =
             List.of("group", "leader", "shards", "keys", "used_bytes", "members", "level");
 
-    /** A move takes as long as the copy of a shard. */
+    /** The migration timeout, which must cover copying an entire shard. */
     private static final Duration MOVE_TIME_MAX = Duration.ofHours(1);
 
     private static final CliParameter<String> NODES =
-            CliParameter.text("NODES", "nodes", "Its members as in cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
+            CliParameter.text("NODES", "nodes", "The group's members in the format of cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
     private static final CliParameter<Long> GROUP = CliParameter.number("GROUP", "group", "The number of the group.");
     private static final CliParameter<Long> SHARD =
-            CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
+            CliParameter.number("SHARD", "shard", "Shard number, 0 to 63: the hash slot divided by 256.");
     private static final CliParameter<List<Long>> LOST =
-            CliParameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
+            CliParameter.numbers("--lost GROUP", "lost", "A shard group that is permanently lost.");
     private static final CliParameter<List<Long>> DOWN = CliParameter.numbers(
             "--down GROUP",
             "down",
-            "A group that will return. A restored group stops waiting for it, and takes over no shard.");
+            "A shard group that is temporarily down. A restored group stops waiting for it, and takes over no shard.");
     private static final CliParameter<Boolean> DISCARD = CliParameter.flag(
             "--discard", "discard", "Only remove the group's copies of shards that others have taken over.");
 
-    /** Scripts need {@code --yes} only for {@code --discard}, because released versions run the rest without it. */
+    /** Non-interactive runs need {@code --yes} only for {@code --discard}, for compatibility with existing scripts. */
     private record TakeOverMode(String question, boolean scriptsConfirm, String resultLabel) {}
 
     private ShardingCliCommands() {}
@@ -62,7 +62,7 @@ final class ShardingCliCommands {
         RebalanceCliCommand.addTo(cluster);
         cluster.command(
                         "take-over",
-                        "Assign lost shards to a shard group. They are empty then.",
+                        "Assign lost shards to a shard group. The shards start empty.",
                         GROUP,
                         LOST,
                         DOWN,
@@ -73,8 +73,8 @@ final class ShardingCliCommands {
 
     private static int takeOver(CliInvocation run) throws Exception {
         TakeOverMode mode = takeOverMode(run);
-        boolean asks = mode.scriptsConfirm() || ConfirmationPrompt.canAsk(run);
-        if (asks && !ConfirmationPrompt.isConfirmed(run, mode.question())) {
+        boolean needsConfirmation = mode.scriptsConfirm() || ConfirmationPrompt.canAsk(run);
+        if (needsConfirmation && !ConfirmationPrompt.isConfirmed(run, mode.question())) {
             return ExitCodes.NEGATIVE;
         }
         return done(result -> mode.resultLabel() + ": " + result.get("shards").integer())
@@ -117,9 +117,9 @@ final class ShardingCliCommands {
                         run.output().isJson()
                                 ? groups
                                 : groups.stream().map(ShardingCliCommands::row).toList());
-        boolean led =
+        boolean allHaveLeaders =
                 groups.stream().noneMatch(each -> each.get("leader").text().isEmpty());
-        return led ? ExitCodes.OK : ExitCodes.NEGATIVE;
+        return allHaveLeaders ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
     private static Value row(Value group) {
@@ -135,14 +135,14 @@ final class ShardingCliCommands {
                                 .map(Value::text)
                                 .collect(Collectors.joining(",")))
                 .value("level", group.get("feature_level"))
-                .make();
+                .build();
     }
 
-    /** Over HTTP too, which is not interrupted when the leader of the server's group changes. */
+    /** Uses HTTP, which is not interrupted by a leader change in the server's shard group. */
     private static int move(CliInvocation run) {
         String body = "{\"shard\":" + run.get(SHARD) + ",\"group\":" + run.get(GROUP) + "}";
         Value result = CliHttpClient.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
-        run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group has it already");
+        run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group already owns the shard");
         return ExitCodes.OK;
     }
 }

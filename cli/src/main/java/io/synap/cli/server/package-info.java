@@ -1,4 +1,4 @@
-/** The commands on the server itself. */
+/** The CLI commands for server, replication and cluster administration. */
 @NullMarked
 package io.synap.cli.server;
 

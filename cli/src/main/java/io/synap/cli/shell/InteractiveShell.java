@@ -27,23 +27,23 @@ record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache 
     int run(CliOutput output, String server) {
         restrictToOwner(historyFile);
         LineReader reader = reader();
-        output.note("Tab completes, help explains, Ctrl-D ends.");
-        int last = ExitCodes.OK;
+        output.note("Press Tab to complete, type help for usage, or press Ctrl-D to exit.");
+        int lastExitCode = ExitCodes.OK;
         while (true) {
             try {
                 String text = reader.readLine(prompt(server));
                 List<String> words = reader.getParsedLine().words();
-                if (ShellLineRunner.isEnd(words)) {
-                    return last;
+                if (ShellLineRunner.isExitCommand(words)) {
+                    return lastExitCode;
                 }
                 if (!text.isBlank()) {
-                    last = runInterruptibly(words);
+                    lastExitCode = runInterruptibly(words);
                 }
             } catch (UserInterruptException _) {
                 // Ctrl-C discards the line that is being typed.
-                last = ExitCodes.INTERRUPTED;
+                lastExitCode = ExitCodes.INTERRUPTED;
             } catch (EndOfFileException _) {
-                return last;
+                return lastExitCode;
             }
         }
     }
@@ -63,7 +63,7 @@ record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache 
                 .build();
     }
 
-    /** Green with a connection, red if it is lost, plain before the first command. */
+    /** Builds the prompt: green when connected, red when disconnected, and uncolored before the first command. */
     private String prompt(String server) {
         AttributedStyle style = switch (clientCache.state()) {
             case NONE -> AttributedStyle.DEFAULT;

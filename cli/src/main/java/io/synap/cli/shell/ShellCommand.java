@@ -37,12 +37,12 @@ public final class ShellCommand {
                                 + " command that failed."))
                 .runs(run -> {
                     TerminalInfo terminal = run.context().terminal();
-                    return terminal.in() && terminal.out() ? interactive(run, commands) : script(run, commands);
+                    return terminal.in() && terminal.out() ? runInteractive(run, commands) : runScript(run, commands);
                 });
     }
 
-    private static int script(CliInvocation run, Function<CliContext, CommandLine> commands) {
-        CommandLine line = commands.apply(contextWithin(run, run.context().terminal()));
+    private static int runScript(CliInvocation run, Function<CliContext, CommandLine> commands) {
+        CommandLine line = commands.apply(nestedContext(run, run.context().terminal()));
         InputLineReader lines = new InputLineReader(run.context().in(), InputEncoding.of(run));
         Parser parser = ShellLineRunner.parser();
         int result = ExitCodes.OK;
@@ -57,7 +57,7 @@ public final class ShellCommand {
                 continue;
             }
             pending.setLength(0);
-            if (ShellLineRunner.isEnd(words)) {
+            if (ShellLineRunner.isExitCommand(words)) {
                 return result;
             }
             int exit = ShellLineRunner.run(line, words);
@@ -69,10 +69,10 @@ public final class ShellCommand {
         return result;
     }
 
-    private static int interactive(CliInvocation run, Function<CliContext, CommandLine> commands) throws IOException {
+    private static int runInteractive(CliInvocation run, Function<CliContext, CommandLine> commands) throws IOException {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
-            CliContext context = contextWithin(run, new TerminalInfo(false, true, true, terminal::getWidth));
+            CliContext context = nestedContext(run, new TerminalInfo(false, true, true, terminal::getWidth));
             String home = context.environment().getOrDefault("HOME", System.getProperty("user.home", "."));
             return new InteractiveShell(
                             terminal, commands.apply(context), context.clientCache(), Path.of(home, ".synap_history"))
@@ -81,15 +81,15 @@ public final class ShellCommand {
     }
 
     /** Commands in the shell use the same servers, login and certificates, and cannot read the input of the shell. */
-    private static CliContext contextWithin(CliInvocation run, TerminalInfo terminal) {
+    private static CliContext nestedContext(CliInvocation run, TerminalInfo terminal) {
         CliContext context = run.context();
         Map<String, String> environment = new HashMap<>(context.environment());
         environment.put("SYNAP_SERVER", String.join(",", run.servers()));
-        run.login().addTo(environment);
+        run.credentials().addTo(environment);
         run.tls().authorities().ifPresent(file -> environment.put("SYNAP_CACERT", file.toString()));
-        run.tls().identity().ifPresent(own -> {
-            environment.put("SYNAP_CERT", own.certificate().toString());
-            environment.put("SYNAP_CERT_KEY", own.key().toString());
+        run.tls().identity().ifPresent(identity -> {
+            environment.put("SYNAP_CERT", identity.certificate().toString());
+            environment.put("SYNAP_CERT_KEY", identity.key().toString());
         });
         return new CliContext(
                 new NoInput(),
@@ -100,7 +100,7 @@ public final class ShellCommand {
                 context.clientCache());
     }
 
-    /** An input whose error says how to pass a value. */
+    /** An input stream that always fails, with a message that explains how to pass values in the shell. */
     private static final class NoInput extends InputStream {
         @Override
         public int read() throws IOException {

@@ -17,7 +17,7 @@ final class ShellLineRunner {
         return parser;
     }
 
-    static boolean isEnd(List<String> words) {
+    static boolean isExitCommand(List<String> words) {
         String first = words.isEmpty() ? "" : words.getFirst();
         return first.equals("exit") || first.equals("quit");
     }

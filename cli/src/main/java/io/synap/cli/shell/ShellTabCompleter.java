@@ -14,11 +14,11 @@ record ShellTabCompleter(CommandSpec commands) implements Completer {
     @Override
     public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
         String[] words = line.words().toArray(String[]::new);
-        List<CharSequence> ends = new ArrayList<>();
-        int _ = AutoComplete.complete(commands, words, line.wordIndex(), line.wordCursor(), line.cursor(), ends);
+        List<CharSequence> suffixes = new ArrayList<>();
+        int _ = AutoComplete.complete(commands, words, line.wordIndex(), line.wordCursor(), line.cursor(), suffixes);
         String typed = line.word().substring(0, line.wordCursor());
-        for (CharSequence end : ends) {
-            candidates.add(new Candidate(typed + end));
+        for (CharSequence suffix : suffixes) {
+            candidates.add(new Candidate(typed + suffix));
         }
     }
 }

@@ -17,7 +17,7 @@ import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 
-/** The commands on topics. Stateless. */
+/** The CLI commands for partitioned topics. Stateless. */
 public final class TopicCliCommands {
     private static final CliParameter<String> TOPIC = CliParameter.text("TOPIC", "topic", "");
     private static final CliParameter<String> DATA =
@@ -87,7 +87,7 @@ public final class TopicCliCommands {
                 .with(StreamCliOptions.START)
                 .follows(
                         "topic.subscribe",
-                        "following the topic; Ctrl-C ends it",
+                        "following the topic; press Ctrl-C to stop",
                         (style, event) -> PlainTextFormatter.escaped(
                                         event.get("room").textIfAny().orElse(""), false) + "  "
                                 + CliEventFormatter.describe(style, event));
@@ -96,7 +96,7 @@ public final class TopicCliCommands {
     private static int publish(CliInvocation run) {
         if (StdinBatchPublisher.isUsed(run)) {
             if (run.has(DATA)) {
-                throw run.misused("use either DATA or one of --batch and --lines");
+                throw run.usageError("use either DATA or one of --batch and --lines");
             }
             return StdinBatchPublisher.publish(run, "topic.publish", "events", "data", "events");
         }
@@ -107,13 +107,13 @@ public final class TopicCliCommands {
 
     private static int printPage(CliInvocation run, Value page) {
         List<Value> events = page.get("events").elements().stream()
-                .map(CliEventFormatter::readable)
+                .map(CliEventFormatter::withDecodedData)
                 .toList();
         if (!events.isEmpty() || run.output().isJson()) {
             CliEventFormatter.columns().print(run.output(), events);
         }
         if (events.size() == run.get(LIMIT)) {
-            run.output().note("it goes on --from " + page.get("next_offset").integer());
+            run.output().note("continue with --from " + page.get("next_offset").integer());
         }
         return events.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }

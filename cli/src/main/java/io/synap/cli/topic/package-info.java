@@ -1,4 +1,4 @@
-/** The commands on topics. */
+/** The CLI commands for partitioned topics. */
 @NullMarked
 package io.synap.cli.topic;
 

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Prints the tree of a chain, one line for each node. Stateless. */
+/** Prints the causation tree of a correlation ID, one line per node. Stateless. */
 public final class CorrelationTraceCliCommand {
     private CorrelationTraceCliCommand() {}
 

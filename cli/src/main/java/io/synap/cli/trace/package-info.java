@@ -1,4 +1,4 @@
-/** The command that prints the tree of a chain. */
+/** The command that prints the causation tree of a correlation ID. */
 @NullMarked
 package io.synap.cli.trace;
 

@@ -37,7 +37,7 @@ class CliCommandTest {
     }
 
     @Test
-    void eachRunHasTheParametersOfItsLineOnly() {
+    void argumentsDoNotCarryOverBetweenExecutions() {
         CommandLine line = line(new CliCommand("test", "", NAME, KEYS, LIMIT, RAW).runs(run -> {
             runs.add(
                     run.get(NAME) + " " + run.find(KEYS).orElse(List.of()) + " " + run.get(LIMIT) + " " + run.has(RAW));
@@ -49,7 +49,7 @@ class CliCommandTest {
     }
 
     @Test
-    void exactlyOneOfTheAlternativesIsAccepted() {
+    void exactlyOneMutuallyExclusiveOptionIsRequired() {
         CommandLine line = line(new CliCommand("test", "").oneOf(COUNT, BYTES).runs(run -> {
             runs.add(run.find(COUNT) + " " + run.find(BYTES));
             return ExitCodes.OK;
@@ -63,15 +63,15 @@ class CliCommandTest {
     }
 
     @Test
-    void theRequestHasTheFieldsOfTheParametersAndTheDefaults() {
+    void requestContainsArgumentValuesAndDefaults() {
         CommandLine line = line(new CliCommand("test", "", NAME, KEYS, LIMIT, RAW, BYTES, ORDER).runs(run -> {
             CliRequestBuilder expected =
                     new CliRequestBuilder().text("name", "a").number("limit", 10);
             expected.object("inner").number("bytes", 2);
             expected.text("order", "oldest_first");
-            assertThat(run.request().make().array()).isEqualTo(expected.make().array());
-            assertThat(run.argumentFields().make().size())
-                    .isEqualTo(new CliRequestBuilder().text("name", "a").make().size());
+            assertThat(run.request().build().array()).isEqualTo(expected.build().array());
+            assertThat(run.argumentFields().build().size())
+                    .isEqualTo(new CliRequestBuilder().text("name", "a").build().size());
             runs.add("checked");
             return ExitCodes.OK;
         }));

@@ -9,8 +9,8 @@ import picocli.CommandLine.TypeConversionException;
 class CliParameterTypeTest {
     @Test
     void textThatIsNotASizeIsRefused() {
-        assertThat(CliParameterType.size("10 MB")).isEqualTo(10 * 1024 * 1024);
-        assertThatThrownBy(() -> CliParameterType.size("10 elephants"))
+        assertThat(CliParameterType.parseSize("10 MB")).isEqualTo(10 * 1024 * 1024);
+        assertThatThrownBy(() -> CliParameterType.parseSize("10 elephants"))
                 .isInstanceOf(TypeConversionException.class)
                 .hasMessageContaining("'10 elephants' is not a size");
     }

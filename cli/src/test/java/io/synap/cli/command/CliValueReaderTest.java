@@ -19,7 +19,7 @@ final class CliValueReaderTest {
     Path folder;
 
     @Test
-    void aValueIsTextAFileOrStandardInput() throws IOException {
+    void readsValueFromLiteralFileOrStdin() throws IOException {
         Path file = Files.write(folder.resolve("value"), new byte[] {9, 10});
         assertThat(CliValueReader.read("häns", in)).isEqualTo("häns".getBytes(StandardCharsets.UTF_8));
         assertThat(CliValueReader.read("@" + file, in)).containsExactly(9, 10);
@@ -30,7 +30,7 @@ final class CliValueReaderTest {
     }
 
     @Test
-    void theErrorOfAMissingFileHasItsName() {
+    void missingFileErrorNamesTheFile() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> CliValueReader.read("@" + folder.resolve("none"), in))
                 .withMessageContaining("none")

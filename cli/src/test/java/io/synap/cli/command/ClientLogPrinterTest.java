@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class ClientLogPrinterTest {
     @Test
-    void aLostConnectionIsOneLineAndARefusedOneOrAChangeOfRightsNone() {
+    void printsLostConnectionButNotRefusedConnectionOrPermissionChange() {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         ClientLogPrinter notes = new ClientLogPrinter(new PrintStream(printed, true, StandardCharsets.UTF_8));
 

@@ -31,13 +31,13 @@ class InputLineReaderTest {
         InputLineReader lines = new InputLineReader(new ByteArrayInputStream(input), encoding);
         List<String> read = new ArrayList<>();
         for (Optional<byte[]> line = lines.next(); line.isPresent(); line = lines.next()) {
-            read.add(lines.number() + ":" + new String(line.get(), StandardCharsets.UTF_8));
+            read.add(lines.lineNumber() + ":" + new String(line.get(), StandardCharsets.UTF_8));
         }
         return read;
     }
 
     @Test
-    void blankLinesAreSkippedAndCounted() {
+    void blankLinesAreSkippedButCountInLineNumbers() {
         assertThat(read("a\n\n  \r\nb c\r\n")).containsExactly("1:a", "4:b c");
     }
 
@@ -59,7 +59,7 @@ class InputLineReaderTest {
     }
 
     @Test
-    void anotherEncodingMustBeSet() {
+    void nonUnicodeInputRequiresAnExplicitEncoding() {
         byte[] saved = "a\r\ngrün\r\n".getBytes(Charset.forName("windows-1252"));
         assertThatThrownBy(() -> read(saved))
                 .hasMessageStartingWith("line 2: byte 0xfc after 'gr' is not UTF-8")

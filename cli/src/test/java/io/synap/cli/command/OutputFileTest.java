@@ -40,7 +40,7 @@ final class OutputFileTest {
     }
 
     @Test
-    void aFileKeepsItsOwnerAndGroup() throws IOException {
+    void overwrittenFileKeepsOwnerGroupAndMode() throws IOException {
         Path file = Files.writeString(folder.resolve("keys"), "previous");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
         // Only root can give a file away, so other users check their own.
@@ -58,7 +58,7 @@ final class OutputFileTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void theFileOfADescriptorIsAppendedTo() throws IOException {
+    void writingToFileDescriptorPathAppendsInsteadOfReplacing() throws IOException {
         Path file = Files.writeString(folder.resolve("redirected"), "1");
         try (OutputStream shell = Files.newOutputStream(file, StandardOpenOption.APPEND)) {
             write(Files.createSymbolicLink(folder.resolve("stderr"), descriptorOf(file)), "2");
@@ -68,7 +68,7 @@ final class OutputFileTest {
     }
 
     @Test
-    void theTargetOfADanglingLinkIsCreatedWithItsAccess() throws IOException {
+    void danglingSymlinkTargetIsCreatedWithOwnerOnlyPermissions() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), Path.of("target"));
 
         write(link, "secret");

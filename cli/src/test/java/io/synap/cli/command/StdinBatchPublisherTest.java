@@ -56,7 +56,7 @@ class StdinBatchPublisherTest {
     }
 
     @Test
-    void oneCallSendsSeveralLines() {
+    void linesArePublishedInBatchesOfTheConfiguredSize() {
         assertThat(send(options(false, 4), lines(7))).isEqualTo(7);
         assertThat(calls).containsExactly(4, 3);
     }
@@ -69,7 +69,7 @@ class StdinBatchPublisherTest {
     }
 
     @Test
-    void anErrorHasTheNumberOfTheLine() {
+    void invalidJsonErrorIncludesLineNumber() {
         StdinBatchPublisher options = options(true, 500);
         assertThatThrownBy(() -> send(options, "{\"payload\":1}\n\n[1]\n")).hasMessage("line 3 is not a JSON object");
         assertThatThrownBy(() -> send(options, "{“payload”:1}"))
@@ -79,9 +79,9 @@ class StdinBatchPublisherTest {
     @Test
     void fieldsOfALineOverrideTheDefaults() {
         CliRequestBuilder line =
-                JsonToRequestConverter.members("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
-        int before = line.make().size();
+                JsonToRequestConverter.toRequest("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
+        int before = line.build().size();
         line.number("priority", 3);
-        assertThat(line.make().size()).isEqualTo(before);
+        assertThat(line.build().size()).isEqualTo(before);
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ExportedKeyTest {
     @Test
     void anImportedRecordEqualsTheExportedOne() {
-        Value line = ExportedKey.line(
+        Value line = ExportedKey.toJsonLine(
                         new Value.Text("k"),
                         new Value.Json("{\"a\": 1}"),
                         JsonValueParser.parse("{\"exists\":true,\"expire_at_ms\":1900000000000}"))
@@ -33,14 +33,14 @@ final class ExportedKeyTest {
     @Test
     void aKeyThatExpiresBetweenItsReadsIsNotExportedWithoutItsTtl() {
         Value gone = JsonValueParser.parse("{\"exists\":false,\"expire_at_ms\":null}");
-        assertThat(ExportedKey.line(new Value.Text("k"), new Value.Text("v"), gone))
+        assertThat(ExportedKey.toJsonLine(new Value.Text("k"), new Value.Text("v"), gone))
                 .isEmpty();
     }
 
     @Test
-    void bytesAreBase64() {
+    void parseDecodesBase64KeyAndValue() {
         ExportedKey read = ExportedKey.parse("{\"key_base64\":\"/w==\",\"value_base64\":\"AAE=\"}");
-        assertThat(read.bytes()).isEqualTo(3);
+        assertThat(read.sizeBytes()).isEqualTo(3);
     }
 
     @ParameterizedTest

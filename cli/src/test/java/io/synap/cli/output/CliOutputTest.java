@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 
 final class CliOutputTest {
     private static final Value ANN =
-            new CliResultBuilder().text("name", "Ann").number("age", 7).make();
+            new CliResultBuilder().text("name", "Ann").number("age", 7).build();
     private static final Value ZOE = new CliResultBuilder()
             .text("name", "Zoë\u001b[31m")
             .number("age", 1234)
             .text("note", "two\nlines")
-            .make();
+            .build();
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -50,13 +50,13 @@ final class CliOutputTest {
         Value row = new CliResultBuilder()
                 .text("key", "k")
                 .text("value", "x".repeat(50))
-                .make();
+                .build();
         output(OutputFormat.TABLE, 20, true).rows(List.of("key", "value"), List.of(row));
         assertThat(printed().lines()).allMatch(line -> line.length() <= 20).anyMatch(line -> line.endsWith("x…"));
     }
 
     @Test
-    void rowsAreOneJsonList() {
+    void jsonFormatPrintsRowsAsOneArray() {
         output(OutputFormat.JSON, 0, false).rows(List.of("name"), List.of(ANN));
         assertThat(printed()).isEqualTo("[{\"name\":\"Ann\",\"age\":7}]\n");
     }
@@ -64,7 +64,7 @@ final class CliOutputTest {
     @Test
     void anObjectIsPrintedAsNamesAndValues() {
         Value nested =
-                new CliResultBuilder().value("who", ANN).flag("ready", true).make();
+                new CliResultBuilder().value("who", ANN).flag("ready", true).build();
         output(OutputFormat.TABLE, 0, false).result(nested);
         assertThat(printed()).isEqualTo("""
             who.name  Ann
@@ -80,11 +80,11 @@ final class CliOutputTest {
     }
 
     @Test
-    void eventOnATerminalKeepsItsColorsButNotThoseOfItsContent() {
+    void terminalEventLineIsColoredButAnsiCodesInPayloadAreEscaped() {
         CliEventLineBuilder line = new CliEventLineBuilder(AnsiStyle.COLORED)
                 .name(new Value.Text("key"))
                 .content(new Value.Text("\u001b[31m"));
-        output(OutputFormat.TABLE, 80, true).described(ANN, line.toString());
+        output(OutputFormat.TABLE, 80, true).styledEvent(ANN, line.toString());
         assertThat(printed()).isEqualTo("\u001b[36mkey\u001b[0m  \\x1b[31m\n");
     }
 
@@ -95,11 +95,11 @@ final class CliOutputTest {
     }
 
     @Test
-    void storedJsonIsPartOfTheDocument() {
+    void storedJsonIsEmbeddedUnquotedInJsonOutput() {
         Value value = new CliResultBuilder()
                 .value("value", new Value.Json("{\"a\": [1]}"))
                 .value("rate", new Value.Fraction(0.5))
-                .make();
+                .build();
         output(OutputFormat.JSON, 0, false).result(value);
         assertThat(printed()).isEqualTo("{\"value\":{\"a\": [1]},\"rate\":0.5}\n");
         assertThat(JsonValueParser.parse(printed()).get("value").get("a").elements())

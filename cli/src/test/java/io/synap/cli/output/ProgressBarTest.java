@@ -35,7 +35,7 @@ final class ProgressBarTest {
     }
 
     @Test
-    void withoutATerminalThereIsOneLineAtTheEnd() {
+    void withoutTerminalOnlyFinalSummaryIsPrinted() {
         try (ProgressBar progress = new ProgressBar("export", 10, err, AnsiStyle.PLAIN, false, () -> nanos)) {
             progress.advance(10);
             nanos = 1_500_000_000L;

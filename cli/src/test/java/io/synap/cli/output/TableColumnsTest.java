@@ -26,10 +26,10 @@ class TableColumnsTest {
     private static final List<Value> TWO = List.of(
             new CliResultBuilder()
                     .text("name", "a")
-                    .value("facts", new CliResultBuilder().number("size", 7).make())
+                    .value("facts", new CliResultBuilder().number("size", 7).build())
                     .number("made_ms", 0)
                     .text("more", "x")
-                    .make(),
+                    .build(),
             new Value.Json("{\"name\":\"b\",\"made_ms\":null}"));
 
     @Test
@@ -42,7 +42,7 @@ class TableColumnsTest {
     }
 
     @Test
-    void jsonHasTheWholeObjects() {
+    void jsonOutputIncludesAllFieldsRegardlessOfColumns() {
         assertThat(printed(OutputFormat.JSON, TWO)).isEqualTo("""
             [{"name":"a","facts":{"size":7},"made_ms":0,"more":"x"},{"name":"b","made_ms":null}]
             """);

@@ -8,14 +8,14 @@ import io.synap.cli.command.ServerAddress;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** No test opens a connection. */
+/** Tests how the RESP address is derived from the HTTP address. No test opens a connection. */
 final class ConfigAndSlowlogCliCommandsTest {
     private static final ServerAddress REMOTE = ServerAddress.parse("https://192.0.2.1:8443");
     private static final Map<String, String> PLAIN = Map.of("http.port", "8443", "resp.port", "7000");
     private static final Map<String, String> TLS = Map.of("http.port", "8443", "resp.port", "7000", "tls.resp", "true");
 
     @Test
-    void aLoginForHttpsIsNotSentWithoutTls() {
+    void httpsCredentialsAreNotSentToPlaintextRespPort() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> derive(REMOTE, Map.of(), true))
                 .withMessageContaining("--resp");
@@ -24,7 +24,7 @@ final class ConfigAndSlowlogCliCommandsTest {
     }
 
     @Test
-    void tlsIsOptionalWithoutALoginOrHttpsAndOnLoopback() {
+    void plaintextRespIsAllowedForAnonymousPlainHttpOrLoopbackAccess() {
         assertThat(derive(REMOTE, PLAIN, false).secure()).isFalse();
         assertThat(derive(ServerAddress.parse("192.0.2.1:8443"), PLAIN, true).secure())
                 .isFalse();

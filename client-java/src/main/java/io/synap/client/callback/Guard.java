@@ -7,7 +7,7 @@ package io.synap.client.callback;
 public final class Guard {
     private static final System.Logger LOG = System.getLogger(Guard.class.getName());
 
-    /** Code of the application. */
+    /** An application callback. */
     @FunctionalInterface
     public interface Action {
         void run() throws Throwable;
@@ -16,22 +16,22 @@ public final class Guard {
     private Guard() {}
 
     /**
-     * Runs the action; returns whether it completed without an exception.
+     * Runs the action, and returns whether it completed without an exception.
      *
-     * @param who the code's name for the log, such as "an observer"
+     * @param callbackName the callback's name for the log, such as "an observer"
      */
-    public static boolean run(String who, Action action) {
+    public static boolean run(String callbackName, Action action) {
         try {
             action.run();
             return true;
         } catch (Throwable e) {
-            log(who + " threw an exception", e);
+            log(callbackName + " threw an exception", e);
             return false;
         }
     }
 
     /** Logs an exception from the application's code. */
-    public static void log(String what, Throwable thrown) {
-        LOG.log(System.Logger.Level.WARNING, what, thrown);
+    public static void log(String message, Throwable thrown) {
+        LOG.log(System.Logger.Level.WARNING, message, thrown);
     }
 }

@@ -4,9 +4,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Virtual threads with names. Stateless. */
+/** The client's executors, which use named virtual threads. Stateless. */
 public final class OwnThreads {
-    /** For the client's internal work, which must continue even when the application's executor is busy. */
+    /** Runs the client's internal work, which must continue even when the application's executor is busy. */
     public static final Executor BACKGROUND =
             task -> Thread.ofVirtual().name("synap-client-background").start(task);
 

@@ -18,7 +18,7 @@ public final class PatientExecutor {
     private static final System.Logger LOG = System.getLogger(PatientExecutor.class.getName());
     private static final long PAUSE_MILLIS_MIN = 1;
     private static final long PAUSE_MILLIS_MAX = 50;
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     private final Executor executor;
     private final AtomicBoolean warned = new AtomicBoolean();
@@ -30,12 +30,12 @@ public final class PatientExecutor {
     /**
      * Runs a task, which must not throw, as soon as the executor accepts it.
      *
-     * @param givenUp called instead if the task is dropped
+     * @param onDropped called instead if the task is dropped
      */
-    public void execute(Runnable task, Consumer<? super RejectedExecutionException> givenUp) {
+    public void execute(Runnable task, Consumer<? super RejectedExecutionException> onDropped) {
         RejectedExecutionException refused = submit(task);
         if (refused != null) {
-            refused(new Refused(task, givenUp, System.nanoTime()), refused, PAUSE_MILLIS_MIN);
+            retryOrDrop(new Refused(task, onDropped, System.nanoTime()), refused, PAUSE_MILLIS_MIN);
         }
     }
 
@@ -53,10 +53,10 @@ public final class PatientExecutor {
         }
     }
 
-    private void refused(Refused refused, RejectedExecutionException reason, long pauseMillis) {
-        boolean isOver = (executor instanceof ExecutorService service && service.isShutdown())
-                || System.nanoTime() - refused.sinceNanos > PATIENCE_NANOS;
-        if (isOver) {
+    private void retryOrDrop(Refused refused, RejectedExecutionException reason, long pauseMillis) {
+        boolean shouldDrop = (executor instanceof ExecutorService service && service.isShutdown())
+                || System.nanoTime() - refused.sinceNanos > RETRY_NANOS_MAX;
+        if (shouldDrop) {
             refused.givenUp.accept(reason);
             return;
         }
@@ -68,9 +68,9 @@ public final class PatientExecutor {
         }
         CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS, OwnThreads.BACKGROUND)
                 .execute(() -> {
-                    RejectedExecutionException again = submit(refused.task);
-                    if (again != null) {
-                        refused(refused, again, Math.min(PAUSE_MILLIS_MAX, 2 * pauseMillis));
+                    RejectedExecutionException rejection = submit(refused.task);
+                    if (rejection != null) {
+                        retryOrDrop(refused, rejection, Math.min(PAUSE_MILLIS_MAX, 2 * pauseMillis));
                     }
                 });
     }

@@ -26,20 +26,20 @@ public record ChangeOptions(List<String> families, List<String> names, Optional<
         return ALL;
     }
 
-    public ChangeOptions families(String... which) {
-        return new ChangeOptions(with(families, List.of(which)), names, cursor);
+    public ChangeOptions families(String... familyNames) {
+        return new ChangeOptions(concat(families, List.of(familyNames)), names, cursor);
     }
 
     public ChangeOptions matching(String... patterns) {
-        return new ChangeOptions(families, with(names, List.of(patterns)), cursor);
+        return new ChangeOptions(families, concat(names, List.of(patterns)), cursor);
     }
 
     /** Starts after this cursor; {@code first} stands for the oldest change that is kept. */
-    public ChangeOptions behind(String place) {
-        return new ChangeOptions(families, names, Optional.of(place));
+    public ChangeOptions behind(String startCursor) {
+        return new ChangeOptions(families, names, Optional.of(startCursor));
     }
 
-    private static List<String> with(List<String> before, Collection<String> more) {
+    private static List<String> concat(List<String> before, Collection<String> more) {
         List<String> all = new ArrayList<>(before);
         all.addAll(more);
         return all;

@@ -13,7 +13,7 @@ public interface Codec<T> {
     /** The codec may keep the array. */
     T decode(byte[] bytes);
 
-    /** Bytes without conversion. They are not copied, so the array must not be modified. */
+    /** Returns the identity codec. It does not copy, so the arrays must not be modified. */
     static Codec<byte[]> bytes() {
         return new Codec<>() {
             @Override
@@ -28,7 +28,7 @@ public interface Codec<T> {
         };
     }
 
-    /** Text in UTF-8. It refuses unpaired surrogates with INVALID_ARGUMENT. */
+    /** Returns the UTF-8 string codec, which rejects unpaired surrogates with INVALID_ARGUMENT. */
     static Codec<String> text() {
         return new Codec<>() {
             @Override

@@ -12,27 +12,27 @@ public final class Decoding {
     /**
      * Decodes the bytes.
      *
-     * @param what a description for the error message, such as "the value of 'k'"
+     * @param description names the value in the error message, such as "the value of 'k'"
      * @throws SynapClientException CODEC_FAILED if the codec throws anything or returns null
      */
-    public static <T> T decode(Codec<T> codec, byte[] bytes, Supplier<String> what) {
+    public static <T> T decode(Codec<T> codec, byte[] bytes, Supplier<String> description) {
         @Nullable T value;
         try {
             value = codec.decode(bytes);
         } catch (Throwable e) {
-            if (e instanceof SynapClientException known && known.is(ClientFault.CODEC_FAILED)) {
-                throw known;
+            if (e instanceof SynapClientException clientError && clientError.is(ClientFault.CODEC_FAILED)) {
+                throw clientError;
             }
             String message = e.getMessage();
-            throw unreadable(what, message == null ? e.toString() : message, e);
+            throw codecFailure(description, message == null ? e.toString() : message, e);
         }
         if (value == null) {
-            throw unreadable(what, "the codec returned null", null);
+            throw codecFailure(description, "the codec returned null", null);
         }
         return value;
     }
 
-    private static SynapClientException unreadable(Supplier<String> what, String why, @Nullable Throwable cause) {
-        return SynapClientException.of(ClientFault.CODEC_FAILED, what.get() + " cannot be decoded: " + why, cause);
+    private static SynapClientException codecFailure(Supplier<String> description, String reason, @Nullable Throwable cause) {
+        return SynapClientException.of(ClientFault.CODEC_FAILED, description.get() + " cannot be decoded: " + reason, cause);
     }
 }

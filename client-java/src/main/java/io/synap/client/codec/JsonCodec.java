@@ -33,7 +33,10 @@ public final class JsonCodec<T> implements Codec<T> {
             .enable(StreamWriteFeature.STRICT_DUPLICATE_DETECTION)
             .build();
 
-    /** The lowest of Jackson's default limits for reading: the digits of a number. It writes larger values. */
+    /**
+     * Jackson's smallest default read limit, the length of a number. Jackson can write larger values that it then
+     * cannot read.
+     */
     private static final int ALWAYS_READABLE_BYTES_MAX = 1000;
 
     private final JavaType type;
@@ -50,12 +53,12 @@ public final class JsonCodec<T> implements Codec<T> {
         return of(MAPPER, type);
     }
 
-    /** For a type with parameters, such as {@code List<Person>}. */
+    /** Creates a codec for a generic type, such as {@code List<Person>}. */
     public static <T> JsonCodec<T> of(TypeReference<T> type) {
         return of(MAPPER, type);
     }
 
-    /** With a custom mapper, which must not be reconfigured afterwards. */
+    /** Creates a codec with a custom mapper, which must not be reconfigured afterwards. */
     public static <T> JsonCodec<T> of(ObjectMapper mapper, Class<T> type) {
         return new JsonCodec<>(mapper, mapper.constructType(type));
     }
@@ -86,7 +89,10 @@ public final class JsonCodec<T> implements Codec<T> {
         }
     }
 
-    /** Jackson also writes an unpaired surrogate in a name, as an escape sequence that it does not read. */
+    /**
+     * Whether the JSON needs a trial parse: it may exceed a read limit, or contain an escaped unpaired surrogate in a
+     * field name, which Jackson writes but cannot read.
+     */
     private static boolean mayBeUnreadable(byte[] json) {
         boolean suspect = json.length > ALWAYS_READABLE_BYTES_MAX;
         for (int i = 0; i < json.length && !suspect; i++) {

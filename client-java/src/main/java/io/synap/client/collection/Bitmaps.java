@@ -23,7 +23,7 @@ public final class Bitmaps {
         commandSender = new CollectionCommandSender<>(caller, Codec.bytes());
     }
 
-    /** Returns the earlier value. */
+    /** Sets a bit, and returns its previous value. */
     public CompletionStage<Boolean> set(String key, long offset, boolean value) {
         return commandSender.call(
                 SETBIT,

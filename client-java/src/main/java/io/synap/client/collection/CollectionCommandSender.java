@@ -23,10 +23,10 @@ import java.util.function.Function;
 
 /** Sends the commands of collections, and encodes and decodes their items. Thread-safe, immutable. */
 record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
-    private static final int GIVE_BACK_BYTES_MAX = 1 << 20;
+    private static final int RESTORE_BYTES_MAX = 1 << 20;
 
-    /** For the framing of an item. It also keeps a request below 1,000 items. */
-    private static final int ITEM_BYTES = 1100;
+    /** The framing overhead assumed per item. It also keeps a request below 1,000 items. */
+    private static final int ITEM_OVERHEAD_BYTES = 1100;
 
     static Arguments key(String key) {
         return Arguments.none().text("key", Objects.requireNonNull(key, "key"));
@@ -41,40 +41,43 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
                 command, arguments.integer("wait_ms", wait.toMillis()), wait, payload -> reader.apply(payload.tree()));
     }
 
-    /** Sends a command that removes items, and gives them back with {@code undo} if its caller no longer waits. */
+    /** Sends a command that pops items. If the caller has stopped waiting, {@code undo} restores them. */
     <T> CompletionStage<T> take(
             Command command, Arguments arguments, Duration wait, Function<Value, T> reader, Call.Undo<Value> undo) {
-        return caller.takeItems(command, arguments, wait, payload -> readTaken(payload.tree(), reader), undo);
+        return caller.takeItems(command, arguments, wait, payload -> decodePopped(payload.tree(), reader), undo);
     }
 
-    private static <T> T readTaken(Value result, Function<Value, T> reader) {
+    private static <T> T decodePopped(Value result, Function<Value, T> reader) {
         try {
             return reader.apply(result);
         } catch (SynapClientException e) {
-            throw e.withTaken(taken(result));
+            throw e.withTaken(poppedItems(result));
         }
     }
 
     /** The stored bytes of the items in the result of a pop. */
-    static List<byte[]> taken(Value result) {
-        Value several = result.get(result.get("values").isNull() ? "members" : "values");
-        List<Value> items = several.isNull() ? List.of(result.get("value")) : several.elements();
+    static List<byte[]> poppedItems(Value result) {
+        Value itemList = result.get(result.get("values").isNull() ? "members" : "values");
+        List<Value> items = itemList.isNull() ? List.of(result.get("value")) : itemList.elements();
         return items.stream()
                 .filter(item -> !item.isNull())
                 .map(item -> (item instanceof Value.Structure ? item.get("member") : item).bytes())
                 .toList();
     }
 
-    /** Gives items back in order, in several requests, because a reply can be larger than a request may be. */
-    CompletionStage<Void> giveBack(Command add, String key, String field, List<byte[]> items) {
+    /**
+     * Restores popped items in order. They are split into several requests, because a reply can exceed the request size
+     * limit.
+     */
+    CompletionStage<Void> restore(Command add, String key, String field, List<byte[]> items) {
         Function<List<byte[]>, CompletableFuture<Value>> send =
                 part -> caller.call(add, key(key).bytesList(field, part)).toCompletableFuture();
         List<CompletableFuture<Value>> sent = new ArrayList<>();
         int from = 0;
         long bytes = 0;
         for (int i = 0; i < items.size(); i++) {
-            long size = (long) items.get(i).length + ITEM_BYTES;
-            if (i > from && bytes + size > GIVE_BACK_BYTES_MAX) {
+            long size = (long) items.get(i).length + ITEM_OVERHEAD_BYTES;
+            if (i > from && bytes + size > RESTORE_BYTES_MAX) {
                 sent.add(send.apply(items.subList(from, i)));
                 from = i;
                 bytes = 0;
@@ -125,7 +128,7 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
                 .toList();
     }
 
-    /** Infinite scores travel as text. */
+    /** Parses a score. Infinite scores are encoded as strings. */
     static double score(Value score) {
         return score instanceof Value.Text
                 ? Double.parseDouble(score.text().replace("inf", "Infinity"))
@@ -136,7 +139,7 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
         return score.isNull() ? OptionalDouble.empty() : OptionalDouble.of(score(score));
     }
 
-    static String text(double score) {
+    static String formatScore(double score) {
         return Double.toString(score).replace("Infinity", "inf");
     }
 }

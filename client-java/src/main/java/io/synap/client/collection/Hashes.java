@@ -45,7 +45,7 @@ public final class Hashes<V> {
                 result -> result.get("created").flag());
     }
 
-    /** Sets all fields in one step, and returns how many were created. */
+    /** Sets all fields atomically, and returns how many were created. */
     public CompletionStage<Long> putAll(String key, Map<String, ? extends V> fields) {
         return commandSender.call(
                 MSET,
@@ -60,7 +60,7 @@ public final class Hashes<V> {
                 result -> commandSender.decodeIfAny(result.get("value")));
     }
 
-    /** Those of the fields that exist. */
+    /** Returns the values of the requested fields that exist. */
     public CompletionStage<Map<String, V>> get(String key, Collection<String> fields) {
         return commandSender.call(
                 MGET,
@@ -89,7 +89,7 @@ public final class Hashes<V> {
                 result -> result.get("value").integer());
     }
 
-    /** Removes the field after this time. Returns whether it exists. */
+    /** Sets the TTL of a field. Returns whether the field exists. */
     public CompletionStage<Boolean> expire(String key, String field, Duration ttl) {
         return commandSender.call(
                 PEXPIRE,

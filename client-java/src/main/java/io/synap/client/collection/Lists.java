@@ -63,12 +63,12 @@ public final class Lists<V> {
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> commandSender.decodeAll(result.get("values")),
-                giveBackWith(push, key));
+                restoreWith(push, key));
     }
 
-    private Call.Undo<Value> giveBackWith(Command push, String key) {
-        return late -> commandSender.giveBack(
-                push, key, "values", CollectionCommandSender.taken(late).reversed());
+    private Call.Undo<Value> restoreWith(Command push, String key) {
+        return lateResult -> commandSender.restore(
+                push, key, "values", CollectionCommandSender.poppedItems(lateResult).reversed());
     }
 
     /**
@@ -81,10 +81,13 @@ public final class Lists<V> {
                 Arguments.none().texts("keys", List.of(key)).integer("wait_ms", wait.toMillis()),
                 wait,
                 result -> commandSender.decodeIfAny(result.get("value")),
-                giveBackWith(LPUSH, key));
+                restoreWith(LPUSH, key));
     }
 
-    /** Moves the first item to the end of another list in one step, and returns it. Waits for one if the source is empty. */
+    /**
+     * Atomically moves the first item to the end of another list, and returns it. Waits for an item if the source is
+     * empty.
+     */
     public CompletionStage<Optional<V>> move(String source, String destination, Duration wait) {
         return commandSender.call(
                 BMOVE,

@@ -10,14 +10,17 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.CompletionStage;
 
-/** Members with a position on the earth. The key is a sorted set, so {@link SortedSets} removes and counts them. Thread-safe, immutable. */
+/**
+ * Geospatial indexes. An index is a sorted set, so use {@link SortedSets} to remove or count members. Thread-safe,
+ * immutable.
+ */
 public final class Places<V> {
     private static final Command GEOADD = Command.inSession("geospatial.geoadd");
     private static final Command GEOPOS = Command.repeatable("geospatial.geopos");
     private static final Command GEODIST = Command.repeatable("geospatial.geodist");
     private static final Command GEORADIUS = Command.repeatable("geospatial.georadius");
 
-    /** In degrees. A stored position is exact to less than a meter. */
+    /** Coordinates in degrees. A stored position is accurate to within a meter. */
     public record Position(double longitude, double latitude) {}
 
     /** A member that a search has found, with its distance from the center. */
@@ -51,7 +54,7 @@ public final class Places<V> {
                 });
     }
 
-    /** In meters; empty if one of the members is absent. */
+    /** Returns the distance between two members in meters; empty if either is absent. */
     public CompletionStage<OptionalDouble> distance(String key, V one, V other) {
         return commandSender.call(
                 GEODIST,
@@ -61,7 +64,7 @@ public final class Places<V> {
                 result -> CollectionCommandSender.scoreIfAny(result.get("distance")));
     }
 
-    /** At most this many members within a radius, the nearest first. */
+    /** Returns up to {@code count} members within the radius, nearest first. */
     public CompletionStage<List<Found<V>>> near(String key, Position center, double meters, int count) {
         Arguments search = CollectionCommandSender.key(key)
                 .fraction("center_lon", center.longitude())
@@ -73,11 +76,11 @@ public final class Places<V> {
                 GEORADIUS,
                 search,
                 result -> result.get("results").elements().stream()
-                        .map(this::found)
+                        .map(this::decodeMatch)
                         .toList());
     }
 
-    private Found<V> found(Value place) {
+    private Found<V> decodeMatch(Value place) {
         return new Found<>(
                 commandSender.decode(place.get("member")),
                 positionOf(place.get("coord")),

@@ -8,7 +8,10 @@ import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Scripts, and every other data command of the Redis protocol, such as those of bitmaps, HyperLogLogs and places. Thread-safe, immutable. */
+/**
+ * Runs Lua scripts and arbitrary Redis data commands, such as bitmap, HyperLogLog and geospatial commands. Thread-safe,
+ * immutable.
+ */
 public final class RedisCalls {
     private static final Command CALL = Command.inSession("redis.call");
     private static final Command CALL_RO = Command.repeatable("redis.call_ro");
@@ -25,12 +28,12 @@ public final class RedisCalls {
         return commandSender.call(CALL, Arguments.none().texts("args", List.of(command)), result -> result.get("result"));
     }
 
-    /** As {@link #call}, for a command that only reads. A replica answers it too. */
+    /** Like {@link #call}, for a read-only command, which a replica can also serve. */
     public CompletionStage<Value> read(String... command) {
         return commandSender.call(CALL_RO, Arguments.none().texts("args", List.of(command)), result -> result.get("result"));
     }
 
-    /** Runs a Lua script as one step, and returns its result. */
+    /** Runs a Lua script atomically, and returns its result. */
     public CompletionStage<Value> eval(String script, List<String> keys, List<String> arguments) {
         return commandSender.call(
                 EVAL,

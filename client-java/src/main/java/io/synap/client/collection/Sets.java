@@ -50,7 +50,7 @@ public final class Sets<V> {
                 result -> result.get("is_member").flag());
     }
 
-    /** In no particular order. */
+    /** Returns all members, in no particular order. */
     public CompletionStage<List<V>> members(String key) {
         return commandSender.call(MEMBERS, CollectionCommandSender.key(key), result -> commandSender.decodeAll(result.get("members")));
     }
@@ -62,7 +62,7 @@ public final class Sets<V> {
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> commandSender.decodeAll(result.get("members")),
-                late -> commandSender.giveBack(ADD, key, "members", CollectionCommandSender.taken(late)));
+                lateResult -> commandSender.restore(ADD, key, "members", CollectionCommandSender.poppedItems(lateResult)));
     }
 
     public CompletionStage<List<V>> intersection(Collection<String> keys) {

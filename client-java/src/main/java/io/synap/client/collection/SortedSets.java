@@ -43,17 +43,17 @@ public final class SortedSets<V> {
                 CollectionCommandSender.key(key)
                         .flag("nx", ifAbsent)
                         .bytes("member", member)
-                        .text("score", CollectionCommandSender.text(score)),
+                        .text("score", CollectionCommandSender.formatScore(score)),
                 result -> result.get("added").integer() > 0);
     }
 
-    /** Returns the score afterwards. */
+    /** Increments a member's score, and returns the resulting score. */
     public CompletionStage<Double> increment(String key, V member, double amount) {
         return commandSender.call(
                 ZINCRBY,
                 CollectionCommandSender.key(key)
                         .bytes("member", commandSender.encode(member))
-                        .text("increment", CollectionCommandSender.text(amount)),
+                        .text("increment", CollectionCommandSender.formatScore(amount)),
                 result -> CollectionCommandSender.score(result.get("score")));
     }
 
@@ -70,8 +70,8 @@ public final class SortedSets<V> {
         return commandSender.call(
                 ZREMRANGEBYSCORE,
                 CollectionCommandSender.key(key)
-                        .text("min", CollectionCommandSender.text(min))
-                        .text("max", CollectionCommandSender.text(max)),
+                        .text("min", CollectionCommandSender.formatScore(min))
+                        .text("max", CollectionCommandSender.formatScore(max)),
                 result -> result.get("removed").integer());
     }
 
@@ -104,13 +104,13 @@ public final class SortedSets<V> {
                 result -> commandSender.scored(result.get("members")));
     }
 
-    /** At most this many members, lowest score first. */
+    /** Returns up to {@code count} members in the score range, lowest score first. */
     public CompletionStage<List<Scored<V>>> rangeByScore(String key, double min, double max, int count) {
         return commandSender.call(
                 ZRANGEBYSCORE,
                 CollectionCommandSender.key(key)
-                        .text("min", CollectionCommandSender.text(min))
-                        .text("max", CollectionCommandSender.text(max))
+                        .text("min", CollectionCommandSender.formatScore(min))
+                        .text("max", CollectionCommandSender.formatScore(max))
                         .integer("count", count),
                 result -> commandSender.scored(result.get("members")));
     }
@@ -131,7 +131,7 @@ public final class SortedSets<V> {
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> commandSender.scored(result.get("members")),
-                late -> CompletableFuture.allOf(late.get("members").elements().stream()
+                lateResult -> CompletableFuture.allOf(lateResult.get("members").elements().stream()
                         .map(each -> add(
                                         key,
                                         each.get("member").bytes(),

@@ -11,11 +11,11 @@ public enum ClientFault {
             "is the server running, and are the endpoints right?"),
     TOO_MANY_IN_FLIGHT(
             ErrorCode.Kind.UNAVAILABLE,
-            "too many calls wait for answers; nothing was sent",
-            "wait for answers before sending more, or raise ClientOptions.inFlightMax"),
+            "too many calls are in flight; nothing was sent",
+            "wait for responses before sending more, or raise ClientOptions.inFlightMax"),
     CONNECTION_LOST(
             ErrorCode.Kind.INDETERMINATE,
-            "the connection was lost before the answer came",
+            "the connection was lost before the response arrived",
             "the command may have been executed: check before you repeat it"),
     DEADLINE_PASSED(
             ErrorCode.Kind.INDETERMINATE,
@@ -23,11 +23,11 @@ public enum ClientFault {
             "the command may have been executed: check before you repeat it, or set a longer deadline"),
     INTERRUPTED(
             ErrorCode.Kind.INDETERMINATE,
-            "the thread was interrupted while it waited for the answer",
+            "the thread was interrupted while it waited for the response",
             "the command may have been executed: check before you repeat it"),
     WOULD_BLOCK(
             ErrorCode.Kind.INDETERMINATE,
-            "a blocking call on the client's own thread would wait forever, because this thread receives the answer",
+            "a blocking call on the client's own thread would wait forever, because this thread receives the response",
             "make blocking calls on another thread, such as in thenApplyAsync, or use the stage"),
     MEMBER_REPLACED(
             ErrorCode.Kind.REJECTED,

@@ -56,9 +56,9 @@ public abstract sealed class SynapClientException extends RuntimeException
 
     /** An error that the server sent. A newer server may send codes that this client does not know. */
     public static SynapClientException ofServer(String code, String message) {
-        for (ErrorCode known : ErrorCode.values()) {
-            if (known.name().equals(code)) {
-                return of(known.kind(), code, message, known.hint(), null);
+        for (ErrorCode errorCode : ErrorCode.values()) {
+            if (errorCode.name().equals(code)) {
+                return of(errorCode.kind(), code, message, errorCode.hint(), null);
             }
         }
         return of(ErrorCode.Kind.REJECTED, code, message, "", null);
@@ -79,12 +79,12 @@ public abstract sealed class SynapClientException extends RuntimeException
         return of(ErrorCode.Kind.UNAVAILABLE, fault.name(), message, "nothing was sent: it is safe to retry", null);
     }
 
-    /** An error after a command was sent that is safe to repeat, because it only reads or has the same effect twice. */
+    /** Creates a retryable error for a read-only or idempotent command that was already sent. */
     public static SynapClientException repeatable(ClientFault fault, String message) {
         return of(ErrorCode.Kind.UNAVAILABLE, fault.name(), message, "it is safe to retry", null);
     }
 
-    /** An error after a command was sent that may have been executed. */
+    /** Creates an error for a command that was sent and whose outcome is unknown. */
     public static SynapClientException undecided(ClientFault fault, String message) {
         String hint = "the command may have been executed: check before you repeat it";
         return of(ErrorCode.Kind.INDETERMINATE, fault.name(), message, hint, null);
@@ -102,7 +102,7 @@ public abstract sealed class SynapClientException extends RuntimeException
         return taken == null ? List.of() : taken;
     }
 
-    /** The same error of a call that has removed these items. */
+    /** Returns a copy of this error that carries the items that the call removed from the server. */
     public SynapClientException withTaken(List<byte[]> items) {
         String advice = "the call has removed the items; their bytes are in taken()";
         SynapClientException copy = of(kind(), code, detail, advice, getCause());

@@ -1,4 +1,4 @@
-/** Errors: one exception class for each conclusion that a caller can draw. */
+/** The client's exceptions, one class per error kind. */
 @NullMarked
 package io.synap.client.error;
 

@@ -37,46 +37,46 @@ final class ClientKvBatchRequests<V> {
     }
 
     CompletionStage<Map<String, V>> getAll(Collection<String> keys) {
-        List<List<String>> parts = parts(keys);
-        List<CompletableFuture<Map<String, V>>> coming = new ArrayList<>(parts.size());
-        for (List<String> part : parts) {
-            coming.add(caller.call(
+        List<List<String>> batches = splitIntoBatches(keys);
+        List<CompletableFuture<Map<String, V>>> futures = new ArrayList<>(batches.size());
+        for (List<String> batch : batches) {
+            futures.add(caller.call(
                             ClientKvCommands.GET_ALL,
-                            Arguments.none().texts("keys", part),
-                            payload -> found(part, payload))
+                            Arguments.none().texts("keys", batch),
+                            payload -> decodeValues(batch, payload))
                     .toCompletableFuture());
         }
-        if (coming.size() == 1) {
-            return coming.getFirst();
+        if (futures.size() == 1) {
+            return futures.getFirst();
         }
-        return all(coming).thenApply(done -> {
-            Map<String, V> found = new LinkedHashMap<>();
-            coming.forEach(each -> found.putAll(each.join()));
-            return found;
+        return allOf(futures).thenApply(done -> {
+            Map<String, V> valuesByKey = new LinkedHashMap<>();
+            futures.forEach(each -> valuesByKey.putAll(each.join()));
+            return valuesByKey;
         });
     }
 
     CompletionStage<Long> deleteAll(Collection<String> keys) {
-        List<CompletableFuture<Long>> coming = new ArrayList<>();
-        for (List<String> part : parts(keys)) {
-            coming.add(caller.call(
+        List<CompletableFuture<Long>> futures = new ArrayList<>();
+        for (List<String> batch : splitIntoBatches(keys)) {
+            futures.add(caller.call(
                             ClientKvCommands.DELETE_ALL,
-                            Arguments.none().texts("keys", part),
+                            Arguments.none().texts("keys", batch),
                             payload -> payload.get("deleted").tree().integer())
                     .toCompletableFuture());
         }
-        return all(coming)
+        return allOf(futures)
                 .thenApply(done ->
-                        coming.stream().mapToLong(CompletableFuture::join).sum());
+                        futures.stream().mapToLong(CompletableFuture::join).sum());
     }
 
     /**
      * Completes when all stages have completed. It fails with the original exception of the first failure, like a
      * single call.
      */
-    private static CompletableFuture<Void> all(List<? extends CompletableFuture<?>> coming) {
+    private static CompletableFuture<Void> allOf(List<? extends CompletableFuture<?>> futures) {
         CompletableFuture<Void> all = new CompletableFuture<>();
-        var _ = CompletableFuture.allOf(coming.toArray(CompletableFuture[]::new))
+        var _ = CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
                 .whenComplete((done, failed) -> {
                     if (failed == null) {
                         all.complete(null);
@@ -87,23 +87,23 @@ final class ClientKvBatchRequests<V> {
         return all;
     }
 
-    private static List<List<String>> parts(Collection<String> keys) {
+    private static List<List<String>> splitIntoBatches(Collection<String> keys) {
         List<String> distinct = new ArrayList<>(new LinkedHashSet<>(keys));
-        List<List<String>> parts = new ArrayList<>();
+        List<List<String>> batches = new ArrayList<>();
         for (int from = 0; from < distinct.size(); from += KEYS_PER_COMMAND) {
-            parts.add(distinct.subList(from, Math.min(distinct.size(), from + KEYS_PER_COMMAND)));
+            batches.add(distinct.subList(from, Math.min(distinct.size(), from + KEYS_PER_COMMAND)));
         }
-        return parts;
+        return batches;
     }
 
-    private Map<String, V> found(List<String> keys, WireValue payload) {
+    private Map<String, V> decodeValues(List<String> keys, WireValue payload) {
         List<WireValue> read = payload.get("values").elements();
-        Map<String, V> found = new LinkedHashMap<>();
+        Map<String, V> valuesByKey = new LinkedHashMap<>();
         for (int i = 0; i < keys.size() && i < read.size(); i++) {
             String key = keys.get(i);
-            values.valueIfAny(key, read.get(i)).ifPresent(value -> found.put(key, value));
+            values.valueIfAny(key, read.get(i)).ifPresent(value -> valuesByKey.put(key, value));
         }
-        return found;
+        return valuesByKey;
     }
 
     Arguments pairs(Map<String, V> pairs) {
@@ -119,7 +119,7 @@ final class ClientKvBatchRequests<V> {
 
     CompletionStage<SetResult<V>> set(Arguments arguments, String key, SetOptions options) {
         options.addTo(arguments);
-        return orWhenOtherVersion(
+        return recoverFromVersionMismatch(
                 new SetResult<>(false, OptionalLong.empty(), Optional.empty()),
                 caller.call(ClientKvCommands.SET, arguments, payload -> setResult(key, payload)));
     }
@@ -132,26 +132,26 @@ final class ClientKvBatchRequests<V> {
                 values.valueIfAny(key, payload.get("old_value")));
     }
 
-    static CompletionStage<Boolean> falseWhenOtherVersion(CompletionStage<Boolean> call) {
-        return orWhenOtherVersion(false, call);
+    static CompletionStage<Boolean> falseOnVersionMismatch(CompletionStage<Boolean> call) {
+        return recoverFromVersionMismatch(false, call);
     }
 
-    private static <T> CompletionStage<T> orWhenOtherVersion(T instead, CompletionStage<T> call) {
-        return or(instead, ErrorCode.VERSION_MISMATCH, call);
+    private static <T> CompletionStage<T> recoverFromVersionMismatch(T fallback, CompletionStage<T> call) {
+        return recover(fallback, ErrorCode.VERSION_MISMATCH, call);
     }
 
-    static CompletionStage<Boolean> falseWhenTaken(CompletionStage<Boolean> call) {
-        return or(false, ErrorCode.KEY_EXISTS, call);
+    static CompletionStage<Boolean> falseIfKeyExists(CompletionStage<Boolean> call) {
+        return recover(false, ErrorCode.KEY_EXISTS, call);
     }
 
-    /** Converts the expected error to this result. */
-    private static <T> CompletionStage<T> or(T instead, ErrorCode expected, CompletionStage<T> call) {
+    /** Recovers from the expected error with a fallback result. */
+    private static <T> CompletionStage<T> recover(T fallback, ErrorCode expected, CompletionStage<T> call) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        var _ = call.whenComplete((answer, failed) -> {
+        var _ = call.whenComplete((response, failed) -> {
             if (failed == null) {
-                result.complete(answer);
-            } else if (Caller.cause(failed) instanceof SynapClientException known && known.is(expected)) {
-                result.complete(instead);
+                result.complete(response);
+            } else if (Caller.cause(failed) instanceof SynapClientException clientError && clientError.is(expected)) {
+                result.complete(fallback);
             } else {
                 result.completeExceptionally(Caller.cause(failed));
             }
@@ -159,29 +159,29 @@ final class ClientKvBatchRequests<V> {
         return result;
     }
 
-    static Expiry expiry(Value answer) {
-        if (!answer.get("exists").flag()) {
+    static Expiry expiry(Value response) {
+        if (!response.get("exists").flag()) {
             return new Expiry.NoKey();
         }
-        Value deadline = answer.get("expire_at_ms");
+        Value deadline = response.get("expire_at_ms");
         return deadline.isNull()
                 ? new Expiry.Never()
                 : new Expiry.At(
                         Instant.ofEpochMilli(deadline.integer()),
-                        Duration.ofMillis(answer.get("ttl_ms").integer()));
+                        Duration.ofMillis(response.get("ttl_ms").integer()));
     }
 
-    static KvStats stats(Value answer) {
-        Value operations = answer.get("operations");
+    static KvStats stats(Value response) {
+        Value operations = response.get("operations");
         return new KvStats(
-                answer.get("total_keys").integer(),
-                answer.get("expiring_keys").integer(),
-                answer.get("total_memory_bytes").integer(),
+                response.get("total_keys").integer(),
+                response.get("expiring_keys").integer(),
+                response.get("total_memory_bytes").integer(),
                 operations.get("gets").integer(),
                 operations.get("sets").integer(),
                 operations.get("dels").integer(),
                 operations.get("hits").integer(),
                 operations.get("misses").integer(),
-                answer.get("hit_rate").fraction());
+                response.get("hit_rate").fraction());
     }
 }

@@ -34,9 +34,12 @@ final class ClientKvCommands {
 
     /** A second attempt could not return the value, because it is already deleted. */
     static final Command GET_DELETE = Command.once("kv.getdel");
-    /** A second attempt returns the same value and sets a slightly later deadline. */
+    /** A retry returns the same value and sets a slightly later expiry time. */
     static final Command GET_EXPIRE = Command.idempotent("kv.getex");
-    /** These read one key to write another. The server does not accept session numbers for them. */
+    /**
+     * Rename and copy read one key to write another. The server does not accept session sequence numbers for them, so
+     * they are not retried.
+     */
     static final Command RENAME = Command.once("key.rename");
 
     static final Command RENAME_IF_ABSENT = Command.once("key.renamenx");

@@ -3,12 +3,12 @@ package io.synap.client.kv;
 import java.time.Duration;
 import java.time.Instant;
 
-/** When a key expires. */
+/** The expiry state of a key. */
 public sealed interface Expiry {
     /** The key does not exist. */
     record NoKey() implements Expiry {}
 
-    /** The key has no deadline. */
+    /** The key has no TTL. */
     record Never() implements Expiry {}
 
     /**

@@ -34,7 +34,7 @@ public sealed interface KeyEvent<V> {
      */
     record About(String operation, long version, Instant time, Optional<String> cursor) {}
 
-    /** A key was set to this value, or only its deadline was changed. */
+    /** A key was set to this value, or only its TTL was changed. */
     record Written<V>(String key, V value, Optional<Instant> expiresAt, About about) implements KeyEvent<V> {
         @Override
         public Optional<String> cursor() {

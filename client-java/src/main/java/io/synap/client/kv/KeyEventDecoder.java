@@ -30,37 +30,37 @@ final class KeyEventDecoder<V> implements ItemReader<KeyEvent<V>> {
     @Override
     public Optional<KeyEvent<V>> item(WireEvent event) {
         return switch (event.type()) {
-            case "change" -> Optional.of(change(event));
+            case "change" -> Optional.of(decodeChange(event));
             case "gap" -> Optional.of(new KeyEvent.Missed<>(event.cursor()));
             default -> Optional.empty();
         };
     }
 
-    private KeyEvent<V> change(WireEvent event) {
+    private KeyEvent<V> decodeChange(WireEvent event) {
         KeyEvent.About about = new KeyEvent.About(
                 event.get("event").text(),
                 event.get("version").integer(),
                 Instant.ofEpochMilli(event.get("timestamp").integer()),
                 event.cursor());
-        Optional<String> named = event.get("key").textIfAny();
-        if (named.isEmpty()) {
+        Optional<String> changedKey = event.get("key").textIfAny();
+        if (changedKey.isEmpty()) {
             return new KeyEvent.Flushed<>(about);
         }
-        String key = named.get();
-        if (present(event, "superseded")) {
+        String key = changedKey.get();
+        if (hasField(event, "superseded")) {
             return new KeyEvent.Unseen<>(key, KeyEvent.Unseen.Why.SUPERSEDED, about);
         }
-        if (present(event, "truncated")) {
+        if (hasField(event, "truncated")) {
             return new KeyEvent.Unseen<>(key, KeyEvent.Unseen.Why.TOO_LARGE, about);
         }
         Value value = event.get("value");
         if (value.isNull()) {
             return new KeyEvent.Removed<>(key, event.get("to").textIfAny(), about);
         }
-        return written(event, key, value.bytes(), about);
+        return decodeWrite(event, key, value.bytes(), about);
     }
 
-    private KeyEvent<V> written(WireEvent event, String key, byte[] value, KeyEvent.About about) {
+    private KeyEvent<V> decodeWrite(WireEvent event, String key, byte[] value, KeyEvent.About about) {
         try {
             OptionalLong deadline = event.get("expires_at").integerIfAny();
             Optional<Instant> expiresAt =
@@ -74,7 +74,7 @@ final class KeyEventDecoder<V> implements ItemReader<KeyEvent<V>> {
         }
     }
 
-    private static boolean present(WireEvent event, String name) {
+    private static boolean hasField(WireEvent event, String name) {
         return !event.get(name).isNull();
     }
 }

@@ -33,24 +33,24 @@ public final class KeyWatch {
         if (patterns.isEmpty()) {
             throw new IllegalArgumentException("patterns must not be empty; use * for all keys");
         }
-        patterns.forEach(each -> KvArgumentChecks.named("pattern", each));
+        patterns.forEach(each -> KvArgumentChecks.requireNonEmpty("pattern", each));
         return new KeyWatch(List.copyOf(patterns), Optional.empty(), OptionalLong.empty(), LivePublisher.BUFFER_EVENTS);
     }
 
     /** Starts after an event that this or another process received. */
     public KeyWatch after(String eventCursor) {
-        return new KeyWatch(patterns, Optional.of(KvArgumentChecks.named("cursor", eventCursor)), version, buffer);
+        return new KeyWatch(patterns, Optional.of(KvArgumentChecks.requireNonEmpty("cursor", eventCursor)), version, buffer);
     }
 
     /**
      * Starts after a version of the key, so that no change is missed between reading and watching. It requires exactly
      * one key and no pattern.
      */
-    public KeyWatch afterVersion(long read) {
+    public KeyWatch afterVersion(long readVersion) {
         if (patterns.size() != 1) {
             throw new IllegalArgumentException("afterVersion requires exactly one key, not " + patterns);
         }
-        return new KeyWatch(patterns, cursor, OptionalLong.of(read), buffer);
+        return new KeyWatch(patterns, cursor, OptionalLong.of(readVersion), buffer);
     }
 
     /** The maximum number of events buffered in this process. Default: 1,024. */
@@ -67,7 +67,7 @@ public final class KeyWatch {
 
     Arguments arguments() {
         Arguments arguments = Arguments.none().texts("keys", patterns);
-        version.ifPresent(read -> arguments.integer("from_version", read));
+        version.ifPresent(readVersion -> arguments.integer("from_version", readVersion));
         return arguments;
     }
 

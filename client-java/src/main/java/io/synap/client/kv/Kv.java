@@ -75,14 +75,14 @@ public final class Kv<V> {
 
     /** Returns the value of a key; empty if the key does not exist. */
     public CompletionStage<Optional<V>> get(String key) {
-        return caller.call(ClientKvCommands.GET, of(key), payload -> values.valueIfAny(key, payload));
+        return caller.call(ClientKvCommands.GET, keyArguments(key), payload -> values.valueIfAny(key, payload));
     }
 
     /** Returns the value with its version and its time to live; empty if the key does not exist. */
     public CompletionStage<Optional<Versioned<V>>> getWithVersion(String key) {
         return caller.call(
                 ClientKvCommands.GET,
-                of(key).flag("version", true),
+                keyArguments(key).flag("version", true),
                 payload -> payload.isNull() ? Optional.empty() : Optional.of(versioned(key, payload)));
     }
 
@@ -94,21 +94,21 @@ public final class Kv<V> {
         return batches.getAll(keys(keys));
     }
 
-    /** Sets a key without a deadline, whether it exists or not. */
+    /** Sets a key unconditionally, without a TTL. */
     public CompletionStage<Void> set(String key, V value) {
-        return caller.call(ClientKvCommands.SET, of(key).bytes("value", bytes(value)), DONE);
+        return caller.call(ClientKvCommands.SET, keyArguments(key).bytes("value", encode(value)), DONE);
     }
 
     /** Sets a key that expires after this time, at least a millisecond. */
     public CompletionStage<Void> set(String key, V value, Duration ttl) {
         long millis = KvArgumentChecks.ttlMillis(ttl);
         return caller.call(
-                ClientKvCommands.SET, of(key).bytes("value", bytes(value)).integer("ttl_ms", millis), DONE);
+                ClientKvCommands.SET, keyArguments(key).bytes("value", encode(value)).integer("ttl_ms", millis), DONE);
     }
 
     /** Sets a key if the condition in the options is met. The result tells whether the key was set. */
     public CompletionStage<SetResult<V>> set(String key, V value, SetOptions options) {
-        return batches.set(of(key).bytes("value", bytes(value)), key, options);
+        return batches.set(keyArguments(key).bytes("value", encode(value)), key, options);
     }
 
     /** Sets several keys atomically. The server limits their number; default: 1,000. */
@@ -125,7 +125,7 @@ public final class Kv<V> {
     public CompletionStage<Optional<V>> getSet(String key, V value) {
         return caller.call(
                 ClientKvCommands.GET_SET,
-                of(key).bytes("value", bytes(value)),
+                keyArguments(key).bytes("value", encode(value)),
                 payload -> values.valueIfAny(key, payload));
     }
 
@@ -133,20 +133,20 @@ public final class Kv<V> {
      * Deletes a key and returns its value. It is not retried after a lost connection, because the value would be lost.
      */
     public CompletionStage<Optional<V>> getDelete(String key) {
-        return caller.call(ClientKvCommands.GET_DELETE, of(key), payload -> values.takenIfAny(key, payload));
+        return caller.call(ClientKvCommands.GET_DELETE, keyArguments(key), payload -> values.removedValueIfAny(key, payload));
     }
 
     /** Returns the value of a key and sets its time to live. */
     public CompletionStage<Optional<V>> getAndExpire(String key, Duration ttl) {
         return caller.call(
                 ClientKvCommands.GET_EXPIRE,
-                of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)),
+                keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)),
                 payload -> values.valueIfAny(key, payload));
     }
 
     /** Deletes a key; returns whether it existed. */
     public CompletionStage<Boolean> delete(String key) {
-        return caller.call(ClientKvCommands.DELETE, of(key), DELETED);
+        return caller.call(ClientKvCommands.DELETE, keyArguments(key), DELETED);
     }
 
     /** Deletes a key if it has this version; returns whether it was deleted. */
@@ -154,40 +154,40 @@ public final class Kv<V> {
         if (version < 1) {
             throw new IllegalArgumentException("version must be at least 1, but is " + version);
         }
-        return ClientKvBatchRequests.falseWhenOtherVersion(
-                caller.call(ClientKvCommands.DELETE, of(key).integer("if_version", version), DELETED));
+        return ClientKvBatchRequests.falseOnVersionMismatch(
+                caller.call(ClientKvCommands.DELETE, keyArguments(key).integer("if_version", version), DELETED));
     }
 
-    /** Deletes keys, up to 1,024 of them atomically; returns how many existed. */
+    /** Deletes keys in batches of 500, each of which is atomic. Returns how many existed. */
     public CompletionStage<Long> deleteAll(Collection<String> keys) {
         return batches.deleteAll(keys(keys));
     }
 
     public CompletionStage<Boolean> exists(String key) {
-        return caller.call(ClientKvCommands.EXISTS, of(key), EXISTS);
+        return caller.call(ClientKvCommands.EXISTS, keyArguments(key), EXISTS);
     }
 
     /** Sets the time to live of a key; false if the key does not exist. */
     public CompletionStage<Boolean> expire(String key, Duration ttl) {
-        return caller.call(ClientKvCommands.EXPIRE, of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
+        return caller.call(ClientKvCommands.EXPIRE, keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
     }
 
     /** Sets the time when a key expires; false if the key does not exist. */
     public CompletionStage<Boolean> expireAt(String key, Instant deadline) {
         return caller.call(
                 ClientKvCommands.EXPIRE,
-                of(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)),
+                keyArguments(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)),
                 RESULT);
     }
 
-    /** Removes the deadline of a key; false if the key does not exist or has no deadline. */
+    /** Removes the TTL of a key; false if the key does not exist or has no TTL. */
     public CompletionStage<Boolean> persist(String key) {
-        return caller.call(ClientKvCommands.PERSIST, of(key), RESULT);
+        return caller.call(ClientKvCommands.PERSIST, keyArguments(key), RESULT);
     }
 
     /** Returns when a key expires. */
     public CompletionStage<Expiry> ttl(String key) {
-        return caller.call(ClientKvCommands.TTL, of(key), payload -> ClientKvBatchRequests.expiry(payload.tree()));
+        return caller.call(ClientKvCommands.TTL, keyArguments(key), payload -> ClientKvBatchRequests.expiry(payload.tree()));
     }
 
     /** Adds 1 to an integer and returns the result. A missing key counts as 0. Fails with NOT_INTEGER or OVERFLOW. */
@@ -196,7 +196,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Long> increment(String key, long amount) {
-        return caller.call(ClientKvCommands.INCREMENT, of(key).integer("amount", amount), SUM);
+        return caller.call(ClientKvCommands.INCREMENT, keyArguments(key).integer("amount", amount), SUM);
     }
 
     /** Subtracts 1, like {@link #increment(String)}. */
@@ -205,7 +205,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Long> decrement(String key, long amount) {
-        return caller.call(ClientKvCommands.DECREMENT, of(key).integer("amount", amount), SUM);
+        return caller.call(ClientKvCommands.DECREMENT, keyArguments(key).integer("amount", amount), SUM);
     }
 
     /**
@@ -215,7 +215,7 @@ public final class Kv<V> {
     public CompletionStage<BigDecimal> incrementFloat(String key, BigDecimal amount) {
         return caller.call(
                 ClientKvCommands.INCREMENT_FLOAT,
-                of(key).text("amount", Objects.requireNonNull(amount, "amount").toPlainString()),
+                keyArguments(key).text("amount", Objects.requireNonNull(amount, "amount").toPlainString()),
                 payload -> new BigDecimal(payload.tree().get("value").text()));
     }
 
@@ -226,18 +226,18 @@ public final class Kv<V> {
         }
         return caller.call(
                 ClientKvCommands.INCREMENT_FLOAT,
-                of(key).text("amount", Double.toString(amount)),
+                keyArguments(key).text("amount", Double.toString(amount)),
                 payload -> Double.valueOf(payload.tree().get("value").text()));
     }
 
     /** Appends to the value of a key, or sets a missing key. Returns the new length in bytes. */
-    public CompletionStage<Long> append(String key, V more) {
-        return caller.call(ClientKvCommands.APPEND, of(key).bytes("value", bytes(more)), LENGTH);
+    public CompletionStage<Long> append(String key, V suffix) {
+        return caller.call(ClientKvCommands.APPEND, keyArguments(key).bytes("value", encode(suffix)), LENGTH);
     }
 
     /** Returns the length of a value in bytes; 0 if the key does not exist. */
     public CompletionStage<Long> length(String key) {
-        return caller.call(ClientKvCommands.LENGTH, of(key), LENGTH);
+        return caller.call(ClientKvCommands.LENGTH, keyArguments(key), LENGTH);
     }
 
     /**
@@ -247,7 +247,7 @@ public final class Kv<V> {
     public CompletionStage<byte[]> getRange(String key, long first, long last) {
         return caller.call(
                 ClientKvCommands.GET_RANGE,
-                of(key).integer("start", first).integer("end", last),
+                keyArguments(key).integer("start", first).integer("end", last),
                 payload -> Objects.requireNonNullElse(payload.bytesOrNull(), new byte[0]));
     }
 
@@ -261,7 +261,7 @@ public final class Kv<V> {
         }
         return caller.call(
                 ClientKvCommands.SET_RANGE,
-                of(key).integer("offset", offset).bytes("value", Objects.requireNonNull(part, "part")),
+                keyArguments(key).integer("offset", offset).bytes("value", Objects.requireNonNull(part, "part")),
                 LENGTH);
     }
 
@@ -269,7 +269,7 @@ public final class Kv<V> {
      * Renames a key and replaces an existing key with the new name. Fails with KEY_NOT_FOUND if the key does not exist.
      */
     public CompletionStage<Void> rename(String from, String to) {
-        return caller.call(ClientKvCommands.RENAME, move(from, to), DONE);
+        return caller.call(ClientKvCommands.RENAME, moveArguments(from, to), DONE);
     }
 
     /**
@@ -277,8 +277,8 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> renameIfAbsent(String from, String to) {
-        return ClientKvBatchRequests.falseWhenTaken(
-                caller.call(ClientKvCommands.RENAME_IF_ABSENT, move(from, to), SUCCESS));
+        return ClientKvBatchRequests.falseIfKeyExists(
+                caller.call(ClientKvCommands.RENAME_IF_ABSENT, moveArguments(from, to), SUCCESS));
     }
 
     /**
@@ -286,25 +286,25 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> copy(String from, String to) {
-        return ClientKvBatchRequests.falseWhenTaken(caller.call(ClientKvCommands.COPY, move(from, to), SUCCESS));
+        return ClientKvBatchRequests.falseIfKeyExists(caller.call(ClientKvCommands.COPY, moveArguments(from, to), SUCCESS));
     }
 
     /** Copies a key and replaces an existing target. Fails with KEY_NOT_FOUND if the key does not exist. */
     public CompletionStage<Void> copyOver(String from, String to) {
-        return caller.call(ClientKvCommands.COPY, move(from, to).flag("replace", true), DONE);
+        return caller.call(ClientKvCommands.COPY, moveArguments(from, to).flag("replace", true), DONE);
     }
 
-    /** Returns the type of a key's value, "string"; empty if the key does not exist. */
+    /** Returns the type of a key's value, such as "string"; empty if the key does not exist. */
     public CompletionStage<Optional<String>> type(String key) {
         return caller.call(
                 ClientKvCommands.TYPE,
-                of(key),
+                keyArguments(key),
                 payload -> Optional.of(payload.tree().get("type").text()).filter(type -> !type.equals("none")));
     }
 
     /** Returns the memory that a key uses, in bytes; 0 if the key does not exist. */
     public CompletionStage<Long> memoryUsage(String key) {
-        return caller.call(ClientKvCommands.MEMORY, of(key), payload -> number(payload, "bytes"));
+        return caller.call(ClientKvCommands.MEMORY, keyArguments(key), payload -> number(payload, "bytes"));
     }
 
     /** Returns a random key; empty if there are no keys. */
@@ -356,7 +356,7 @@ public final class Kv<V> {
                 ClientKvCommands.STATS, Arguments.none(), payload -> ClientKvBatchRequests.stats(payload.tree()));
     }
 
-    /** The same keys with another deadline for calls. */
+    /** Returns a view of this API with a different call deadline. */
     public Kv<V> within(Duration deadline) {
         return new Kv<>(caller.within(deadline), executor, codec);
     }
@@ -371,18 +371,18 @@ public final class Kv<V> {
                         : Optional.of(Duration.ofMillis(ttl.tree().integer())));
     }
 
-    private byte[] bytes(V value) {
+    private byte[] encode(V value) {
         return codec.encode(Objects.requireNonNull(value, "value"));
     }
 
-    private static Arguments of(String key) {
+    private static Arguments keyArguments(String key) {
         return Arguments.none().text("key", key(key));
     }
 
-    private static Arguments move(String from, String to) {
+    private static Arguments moveArguments(String from, String to) {
         return Arguments.none()
-                .text("source", KvArgumentChecks.named("from", from))
-                .text("destination", KvArgumentChecks.named("to", to));
+                .text("source", KvArgumentChecks.requireNonEmpty("from", from))
+                .text("destination", KvArgumentChecks.requireNonEmpty("to", to));
     }
 
     private static boolean flag(WireValue payload, String name) {

@@ -10,10 +10,10 @@ final class KvArgumentChecks {
     private KvArgumentChecks() {}
 
     static String key(String key) {
-        return named("key", key);
+        return requireNonEmpty("key", key);
     }
 
-    static String named(String name, String text) {
+    static String requireNonEmpty(String name, String text) {
         Objects.requireNonNull(text, name);
         if (text.isEmpty()) {
             throw new IllegalArgumentException(name + " must not be empty");

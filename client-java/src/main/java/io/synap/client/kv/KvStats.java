@@ -1,11 +1,10 @@
 package io.synap.client.kv;
 
 /**
- * Statistics of all keys. Immutable.
+ * Keyspace statistics. The operation counters start at zero when the server starts. Immutable.
  *
- * @param expiringKeys the number of keys with a deadline
+ * @param expiringKeys the number of keys with a TTL
  * @param memoryBytes the memory used by all data: keys, queues, rooms and topics
- * @param gets since the server started, like the next four
  * @param hitRate the share of reads that found their key, from 0 to 1
  */
 public record KvStats(

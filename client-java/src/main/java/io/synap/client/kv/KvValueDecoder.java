@@ -22,7 +22,7 @@ final class KvValueDecoder<V> {
     }
 
     /** As {@link #valueIfAny}, for a value that the call has removed. */
-    Optional<V> takenIfAny(String key, WireValue payload) {
+    Optional<V> removedValueIfAny(String key, WireValue payload) {
         try {
             return valueIfAny(key, payload);
         } catch (SynapClientException e) {

@@ -40,12 +40,12 @@ public final class ScanQuery {
 
     /** Keys that start with this prefix. */
     public static ScanQuery prefix(String prefix) {
-        return new ScanQuery(KvArgumentChecks.named("prefix", prefix), "", PAGE_KEYS);
+        return new ScanQuery(KvArgumentChecks.requireNonEmpty("prefix", prefix), "", PAGE_KEYS);
     }
 
     /** Keys that match the pattern: {@code *}, {@code ?}, {@code [a-z]}; a backslash escapes the next character. */
     public static ScanQuery matching(String glob) {
-        return new ScanQuery("", KvArgumentChecks.named("glob", glob), PAGE_KEYS);
+        return new ScanQuery("", KvArgumentChecks.requireNonEmpty("glob", glob), PAGE_KEYS);
     }
 
     /** The number of keys per page. Default: 500. */
@@ -72,9 +72,9 @@ public final class ScanQuery {
         return caller.call(ClientKvCommands.SCAN, arguments, payload -> page(payload.tree()));
     }
 
-    private static PageReader.Page<String> page(Value answer) {
+    private static PageReader.Page<String> page(Value response) {
         List<String> keys =
-                answer.get("keys").elements().stream().map(Value::text).toList();
-        return new PageReader.Page<>(keys, answer.get("cursor").textIfAny());
+                response.get("keys").elements().stream().map(Value::text).toList();
+        return new PageReader.Page<>(keys, response.get("cursor").textIfAny());
     }
 }

@@ -18,7 +18,7 @@ import java.time.Instant;
  * }
  */
 public final class SetOptions {
-    /** Sets the key without a condition and without a deadline. */
+    /** Sets the key unconditionally, without a TTL. */
     public static final SetOptions NONE = new SetOptions(Condition.NONE, 0, Lifetime.FOR_EVER, 0, false);
 
     private enum Condition {
@@ -60,7 +60,7 @@ public final class SetOptions {
                 condition, version, Lifetime.UNTIL_MILLIS, KvArgumentChecks.deadlineMillis(deadline), returnPrevious);
     }
 
-    /** The key keeps its current deadline. */
+    /** The key keeps its current TTL. */
     public SetOptions keepTtl() {
         return new SetOptions(condition, version, Lifetime.AS_BEFORE, 0, returnPrevious);
     }

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * A value with its version. Immutable.
  *
- * @param version grows with each change of the key; see {@link SetOptions#ifVersion}
- * @param timeToLive the time left when the key was read; empty if the key has no deadline
+ * @param version increases with each change of the key; see {@link SetOptions#ifVersion}
+ * @param timeToLive the remaining TTL when the key was read; empty if the key does not expire
  */
 public record Versioned<V>(V value, long version, Optional<Duration> timeToLive) {}

@@ -28,15 +28,15 @@ public final class Limits {
         this.caller = caller;
     }
 
-    /** Asks whether something is allowed once more, and counts it if it is. */
+    /** Tries to take one token. The result tells whether the request is allowed. */
     public CompletionStage<Taken> take(String key, Rate rate) {
         return take(key, rate, 1);
     }
 
     /**
-     * As {@link #take(String, Rate)}, for something that counts several times.
+     * Like {@link #take(String, Rate)}, for several tokens.
      *
-     * @param quantity 0 to see the limiter without changing it
+     * @param quantity the number of tokens; 0 reads the limiter's state without changing it
      */
     public CompletionStage<Taken> take(String key, Rate rate, long quantity) {
         Objects.requireNonNull(key, "key");

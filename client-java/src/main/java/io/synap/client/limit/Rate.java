@@ -6,8 +6,8 @@ import java.util.Objects;
 /**
  * A rate limit. Immutable.
  *
- * @param count how many times in each period
- * @param burst how many times at once
+ * @param count the number of tokens per period
+ * @param burst the maximum number of tokens that can be taken at once
  */
 public record Rate(long count, Duration period, long burst) {
     public Rate {
@@ -17,13 +17,13 @@ public record Rate(long count, Duration period, long burst) {
         }
     }
 
-    /** So many times in each period, and also all of them at once. */
+    /** Creates a rate of {@code count} tokens per period, with a burst size of {@code count}. */
     public static Rate of(long count, Duration period) {
         return new Rate(count, period, count);
     }
 
-    /** The same rate with another number of times at once. */
-    public Rate burst(long times) {
-        return new Rate(count, period, times);
+    /** Returns a copy with a different burst size. */
+    public Rate burst(long burstSize) {
+        return new Rate(count, period, burstSize);
     }
 }

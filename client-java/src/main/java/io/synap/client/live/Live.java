@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class Live {
-    /** The prefetch count, which keeps requests rare. */
-    private static final int AHEAD = 256;
+    /** The number of items to prefetch, so that demand is signaled in batches. */
+    private static final int PREFETCH_ITEMS = 256;
 
     private static final System.Logger LOG = System.getLogger(Live.class.getName());
 
@@ -40,14 +40,14 @@ public final class Live {
         return each;
     }
 
-    /** The items for a thread that waits for them. Must be closed. */
+    /** Returns a blocking iterator over the items, which must be closed. */
     public static <T> LiveItems<T> items(Flow.Publisher<T> publisher) {
-        LiveItems<T> items = new LiveItems<>(AHEAD);
+        LiveItems<T> items = new LiveItems<>(PREFETCH_ITEMS);
         publisher.subscribe(items.subscriber());
         return items;
     }
 
-    /** The items as a stream that waits for them. Must be closed. */
+    /** Returns a blocking stream of the items, which must be closed. */
     public static <T> Stream<T> stream(Flow.Publisher<T> publisher) {
         LiveItems<T> items = items(publisher);
         Iterable<T> all = () -> items;
@@ -58,13 +58,13 @@ public final class Live {
         private final Consumer<? super T> consumer;
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-        /** Whether the application has asked for the end, so that it can subscribe again. */
+        /** Whether the application has called {@code ended()}, and can therefore resubscribe after a failure. */
         private volatile boolean isObserved;
 
         // Guarded by this.
         private Flow.@Nullable Subscription subscription;
         private boolean closed;
-        private int left;
+        private int outstandingDemand;
 
         Each(Consumer<? super T> consumer) {
             this.consumer = consumer;
@@ -72,33 +72,33 @@ public final class Live {
 
         @Override
         public void onSubscribe(Flow.Subscription opened) {
-            boolean unwanted;
+            boolean shouldCancel;
             synchronized (this) {
-                unwanted = closed || subscription != null;
-                if (!unwanted) {
+                shouldCancel = closed || subscription != null;
+                if (!shouldCancel) {
                     subscription = opened;
-                    left = AHEAD;
+                    outstandingDemand = PREFETCH_ITEMS;
                 }
             }
-            if (unwanted) {
+            if (shouldCancel) {
                 opened.cancel();
             } else {
-                opened.request(AHEAD);
+                opened.request(PREFETCH_ITEMS);
             }
         }
 
         @Override
         public void onNext(T item) {
             Flow.Subscription open;
-            int more = 0;
+            int additionalDemand = 0;
             synchronized (this) {
                 open = subscription;
                 if (closed || open == null) {
                     return;
                 }
-                if (--left <= AHEAD / 2) {
-                    more = AHEAD - left;
-                    left = AHEAD;
+                if (--outstandingDemand <= PREFETCH_ITEMS / 2) {
+                    additionalDemand = PREFETCH_ITEMS - outstandingDemand;
+                    outstandingDemand = PREFETCH_ITEMS;
                 }
             }
             try {
@@ -109,15 +109,15 @@ public final class Live {
                 close();
                 return;
             }
-            if (more > 0) {
-                open.request(more);
+            if (additionalDemand > 0) {
+                open.request(additionalDemand);
             }
         }
 
         @Override
         public void onError(Throwable reason) {
-            boolean isExpected = reason instanceof SynapClientException known
-                    && (known.is(ClientFault.CLIENT_CLOSED) || (isObserved && known.is(ErrorCode.SHARD_MOVING)));
+            boolean isExpected = reason instanceof SynapClientException clientError
+                    && (clientError.is(ClientFault.CLIENT_CLOSED) || (isObserved && clientError.is(ErrorCode.SHARD_MOVING)));
             if (!isExpected) {
                 LOG.log(System.Logger.Level.WARNING, "a subscription has ended: {0}", reason.toString());
             }

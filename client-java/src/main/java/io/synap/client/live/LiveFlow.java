@@ -30,7 +30,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** An item with the credit that it used up. */
     private record Waiting<T>(T item, int credit) {}
 
-    /** The next call of the subscriber. */
+    /** The next signal to the subscriber. */
     private sealed interface Step<T> {
         record Give<T>(Flow.Subscriber<? super T> to, Waiting<T> waited) implements Step<T> {}
 
@@ -40,27 +40,27 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     /** The maximum items delivered before yielding to other tasks of the executor. */
-    private static final int TURN_ITEMS = 256;
+    private static final int DRAIN_ITEMS_MAX = 256;
 
     private final PatientExecutor executor;
     private final ItemReader<T> reader;
     private final int buffer;
-    private final Runnable turn = this::run;
+    private final Runnable drainTask = this::drain;
     private final Consumer<RejectedExecutionException> onExecutorRejected = this::onExecutorRejected;
 
     // Guarded by this.
     private final ArrayDeque<Waiting<T>> waiting = new ArrayDeque<>();
-    /** Null after the last call of the subscriber, or after it cancelled. */
+    /** The subscriber; null after a terminal signal or cancellation. */
     private Flow.@Nullable Subscriber<? super T> subscriber;
 
     private @Nullable Feed feed;
     private long demand;
     /** The credit of items that wait or are being processed by the subscriber. */
-    private int held;
+    private int bufferedCredit;
     /** The credit of the item that the subscriber is processing. */
-    private int inProgress;
-    /** The credit of processed items that is not granted to the server again yet. */
-    private int taken;
+    private int processingCredit;
+    /** The credit of processed items that has not yet been returned to the server. */
+    private int returnableCredit;
     /** Whether credit can be granted to the server. */
     private boolean open;
     /** Whether a task of the executor is running or submitted. */
@@ -68,7 +68,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
 
     private boolean started;
     private boolean cancelled;
-    private boolean over;
+    private boolean terminated;
     /** The reason for the end; null if the subscription ended normally. */
     private @Nullable Throwable reason;
 
@@ -101,49 +101,49 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
 
     @Override
     public void request(long count) {
-        Feed unwanted = null;
+        Feed feedToClose = null;
         synchronized (this) {
             if (cancelled) {
                 return;
             }
             if (count <= 0) {
                 waiting.clear();
-                over = true;
+                terminated = true;
                 reason = new IllegalArgumentException("request " + count + ": must be positive (rule 3.9)");
-                unwanted = feed;
+                feedToClose = feed;
             } else {
                 demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;
             }
         }
-        close(unwanted);
-        wake();
+        close(feedToClose);
+        scheduleDrain();
     }
 
     @Override
     public void cancel() {
-        Feed unwanted;
+        Feed feedToClose;
         synchronized (this) {
             cancelled = true;
             waiting.clear();
-            unwanted = feed;
+            feedToClose = feed;
             feed = null;
             if (!running) {
                 subscriber = null;
             }
         }
-        close(unwanted);
+        close(feedToClose);
     }
 
-    private static void close(@Nullable Feed unwanted) {
-        if (unwanted != null) {
-            var _ = unwanted.close();
+    private static void close(@Nullable Feed feedToClose) {
+        if (feedToClose != null) {
+            var _ = feedToClose.close();
         }
     }
 
     @Override
-    public synchronized int credit(int usual) {
-        taken = 0;
-        return Math.max(0, usual - held);
+    public synchronized int credit(int initialCredit) {
+        returnableCredit = 0;
+        return Math.max(0, initialCredit - bufferedCredit);
     }
 
     @Override
@@ -151,18 +151,18 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         Optional<T> item = reader.opened(description);
         synchronized (this) {
             open = true;
-            if (item.isPresent() && !cancelled && !over) {
+            if (item.isPresent() && !cancelled && !terminated) {
                 waiting.add(new Waiting<>(item.get(), 0));
             }
         }
-        emit(0);
-        wake();
+        replenishCredit(0);
+        scheduleDrain();
     }
 
     @Override
     public void event(WireEvent event) {
         synchronized (this) {
-            if (cancelled || over) {
+            if (cancelled || terminated) {
                 return;
             }
         }
@@ -176,14 +176,14 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             return;
         }
         if (items.isEmpty()) {
-            emit(credit);
+            replenishCredit(credit);
             return;
         }
         synchronized (this) {
-            if (cancelled || over) {
+            if (cancelled || terminated) {
                 return;
             }
-            held += credit;
+            bufferedCredit += credit;
             int each = credit / items.size();
             int rest = credit - each * items.size();
             for (T item : items) {
@@ -191,55 +191,55 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 rest = 0;
             }
         }
-        wake();
+        scheduleDrain();
     }
 
-    private void fail(Throwable unreadable) {
-        SynapClientException failure = unreadable instanceof SynapClientException known
-                ? known
+    private void fail(Throwable decodeError) {
+        SynapClientException failure = decodeError instanceof SynapClientException clientError
+                ? clientError
                 : SynapClientException.of(
-                        ClientFault.CODEC_FAILED, String.valueOf(unreadable.getMessage()), unreadable);
-        Feed unwanted;
+                        ClientFault.CODEC_FAILED, String.valueOf(decodeError.getMessage()), decodeError);
+        Feed feedToClose;
         synchronized (this) {
             end(failure);
-            unwanted = feed;
+            feedToClose = feed;
         }
-        close(unwanted);
-        wake();
+        close(feedToClose);
+        scheduleDrain();
     }
 
     @Override
     public synchronized void interrupted() {
         open = false;
         if (reader.dropsWhenInterrupted()) {
-            drop();
+            dropBuffered();
         }
     }
 
-    private synchronized void drop() {
+    private synchronized void dropBuffered() {
         waiting.clear();
-        held = inProgress;
+        bufferedCredit = processingCredit;
     }
 
     @Override
     public void ended(Optional<SynapClientException> failure) {
         synchronized (this) {
             if (failure.isPresent() && reader.dropsWhenInterrupted()) {
-                drop();
+                dropBuffered();
             }
             end(failure.orElse(null));
         }
-        wake();
+        scheduleDrain();
     }
 
     private synchronized void end(@Nullable Throwable failure) {
-        if (!over) {
-            over = true;
+        if (!terminated) {
+            terminated = true;
             reason = failure;
         }
     }
 
-    private void wake() {
+    private void scheduleDrain() {
         synchronized (this) {
             if (running || !started || cancelled) {
                 return;
@@ -250,47 +250,47 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     private void submit() {
-        executor.execute(turn, onExecutorRejected);
+        executor.execute(drainTask, onExecutorRejected);
     }
 
     private void onExecutorRejected(RejectedExecutionException refused) {
-        Feed unwanted;
+        Feed feedToClose;
         synchronized (this) {
             waiting.clear();
-            over = true;
+            terminated = true;
             reason = SynapClientException.of(
                     ClientFault.CLIENT_CLOSED, "the executor takes no more tasks, so the subscription ends", refused);
-            unwanted = feed;
+            feedToClose = feed;
         }
-        close(unwanted);
-        // This is the subscriber's last call.
-        OwnThreads.BACKGROUND.execute(turn);
+        close(feedToClose);
+        // Delivers the terminal signal on an internal thread.
+        OwnThreads.BACKGROUND.execute(drainTask);
     }
 
-    private void run() {
-        if (!begin()) {
+    private void drain() {
+        if (!signalOnSubscribe()) {
             return;
         }
-        for (int i = 0; i < TURN_ITEMS; i++) {
+        for (int i = 0; i < DRAIN_ITEMS_MAX; i++) {
             Step<T> step = next();
-            if (step == null || !take(step)) {
+            if (step == null || !deliver(step)) {
                 return;
             }
         }
         submit();
     }
 
-    private boolean begin() {
-        Flow.Subscriber<? super T> told;
+    private boolean signalOnSubscribe() {
+        Flow.Subscriber<? super T> target;
         synchronized (this) {
             if (started) {
                 return true;
             }
-            told = subscriber;
+            target = subscriber;
         }
         try {
-            if (told != null) {
-                told.onSubscribe(this);
+            if (target != null) {
+                target.onSubscribe(this);
             }
         } catch (Throwable e) {
             onSubscriberFailure("onSubscribe", e);
@@ -302,10 +302,10 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         return true;
     }
 
-    /** The next call of the subscriber; null if there is none, and then no task is running any more. */
+    /** Returns the next signal. If there is none, marks the drain task as stopped and returns null. */
     private synchronized @Nullable Step<T> next() {
-        Flow.Subscriber<? super T> told = subscriber;
-        if (cancelled || told == null) {
+        Flow.Subscriber<? super T> target = subscriber;
+        if (cancelled || target == null) {
             running = false;
             subscriber = null;
             return null;
@@ -314,28 +314,28 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         if (first != null && demand > 0) {
             waiting.remove();
             demand -= demand == Long.MAX_VALUE ? 0 : 1;
-            inProgress = first.credit();
-            return new Step.Give<>(told, first);
+            processingCredit = first.credit();
+            return new Step.Give<>(target, first);
         }
-        if (first == null && over) {
+        if (first == null && terminated) {
             cancelled = true;
             subscriber = null;
             feed = null;
             Throwable failure = reason;
-            return failure == null ? new Step.Complete<>(told) : new Step.Fail<>(told, failure);
+            return failure == null ? new Step.Complete<>(target) : new Step.Fail<>(target, failure);
         }
         running = false;
         return null;
     }
 
-    /** Calls the subscriber; false if this was its last call. */
-    private boolean take(Step<T> step) {
+    /** Delivers a signal. Returns false if it was terminal or the subscriber threw an exception. */
+    private boolean deliver(Step<T> step) {
         try {
             switch (step) {
                 case Step.Give<T>(var to, var waited) -> {
                     to.onNext(waited.item());
-                    done();
-                    emit(waited.credit());
+                    finishItem();
+                    replenishCredit(waited.credit());
                     return true;
                 }
                 case Step.Complete<T>(var to) -> to.onComplete();
@@ -347,9 +347,9 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         return false;
     }
 
-    private synchronized void done() {
-        held -= inProgress;
-        inProgress = 0;
+    private synchronized void finishItem() {
+        bufferedCredit -= processingCredit;
+        processingCredit = 0;
     }
 
     /** A subscriber that throws an exception counts as cancelled (rule 2.13). */
@@ -363,16 +363,16 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     /** Counts processed items, and grants the server new credit once half a buffer is processed. */
-    private void emit(int more) {
+    private void replenishCredit(int consumedCredit) {
         int credit;
         Feed to;
         synchronized (this) {
-            taken += more;
-            if (!open || taken < Math.max(1, buffer / 2)) {
+            returnableCredit += consumedCredit;
+            if (!open || returnableCredit < Math.max(1, buffer / 2)) {
                 return;
             }
-            credit = taken;
-            taken = 0;
+            credit = returnableCredit;
+            returnableCredit = 0;
             to = feed;
         }
         if (to != null) {

@@ -12,22 +12,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The items of a subscription, for threads that wait for them. Thread-safe, but only one thread at a time may iterate.
- * The buffer here is bounded; further items wait at the server. Must be closed.
+ * A blocking iterator over the items of a subscription. Thread-safe, but only one thread at a time may iterate. Its
+ * buffer is bounded; further items wait at the server. Must be closed.
  */
 public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
-    private final int ahead;
+    private final int prefetch;
 
     // Guarded by this.
     private final ArrayDeque<T> waiting = new ArrayDeque<>();
     private Flow.@Nullable Subscription subscription;
-    private int asked;
-    private boolean over;
+    private int outstandingDemand;
+    private boolean terminated;
     private boolean closed;
     private @Nullable Throwable reason;
 
-    LiveItems(int ahead) {
-        this.ahead = ahead;
+    LiveItems(int prefetch) {
+        this.prefetch = prefetch;
     }
 
     /**
@@ -57,29 +57,29 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
     private Optional<T> take(long nanos) {
         Optional<T> item;
         Flow.Subscription open;
-        int more = 0;
+        int additionalDemand = 0;
         synchronized (this) {
             item = await(nanos) ? Optional.of(waiting.remove()) : Optional.empty();
             open = subscription;
-            int missing = ahead - asked - waiting.size();
-            if (open != null && !over && missing >= Math.max(1, ahead / 2)) {
-                more = missing;
-                asked += more;
+            int missing = prefetch - outstandingDemand - waiting.size();
+            if (open != null && !terminated && missing >= Math.max(1, prefetch / 2)) {
+                additionalDemand = missing;
+                outstandingDemand += additionalDemand;
             }
         }
-        if (open != null && more > 0) {
-            open.request(more);
+        if (open != null && additionalDemand > 0) {
+            open.request(additionalDemand);
         }
         return item;
     }
 
     private synchronized boolean await(long nanos) {
         long end = System.nanoTime() + nanos;
-        long left = nanos;
+        long remainingNanos = nanos;
         try {
-            while (waiting.isEmpty() && !over && left > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-                left = nanos == Long.MAX_VALUE ? nanos : end - System.nanoTime();
+            while (waiting.isEmpty() && !terminated && remainingNanos > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+                remainingNanos = nanos == Long.MAX_VALUE ? nanos : end - System.nanoTime();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -89,15 +89,15 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
         if (!waiting.isEmpty() || failure == null) {
             return !waiting.isEmpty();
         }
-        if (failure instanceof SynapClientException known) {
-            throw known.again();
+        if (failure instanceof SynapClientException clientError) {
+            throw clientError.again();
         }
         throw new IllegalStateException(failure);
     }
 
     private synchronized void end(@Nullable Throwable failure) {
-        if (!over) {
-            over = true;
+        if (!terminated) {
+            terminated = true;
             reason = failure;
         }
         notifyAll();
@@ -143,23 +143,23 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
     }
 
     private void begin(Flow.Subscription opened) {
-        boolean unwanted;
+        boolean shouldCancel;
         synchronized (this) {
-            unwanted = closed || subscription != null;
-            if (!unwanted) {
+            shouldCancel = closed || subscription != null;
+            if (!shouldCancel) {
                 subscription = opened;
-                asked = ahead;
+                outstandingDemand = prefetch;
             }
         }
-        if (unwanted) {
+        if (shouldCancel) {
             opened.cancel();
         } else {
-            opened.request(ahead);
+            opened.request(prefetch);
         }
     }
 
     private synchronized void add(T item) {
-        asked--;
+        outstandingDemand--;
         if (!closed) {
             waiting.add(item);
             notifyAll();

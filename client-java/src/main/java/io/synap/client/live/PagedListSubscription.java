@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PagedListSubscription<T> implements Flow.Subscription {
     /** The maximum items delivered before yielding to other tasks of the executor. */
-    private static final int TURN_ITEMS = 256;
+    private static final int DRAIN_ITEMS_MAX = 256;
 
     private final Flow.Subscriber<? super T> subscriber;
     private final PatientExecutor executor;
@@ -31,7 +31,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
     private boolean started;
     private boolean reading;
     private boolean running = true;
-    private boolean over;
+    private boolean terminated;
     private long demand;
     private @Nullable Throwable failure;
 
@@ -63,13 +63,13 @@ final class PagedListSubscription<T> implements Flow.Subscription {
 
     @Override
     public synchronized void cancel() {
-        over = true;
+        terminated = true;
         page = List.<T>of().iterator();
     }
 
     private void wake() {
         synchronized (this) {
-            if (running || over) {
+            if (running || terminated) {
                 return;
             }
             running = true;
@@ -78,14 +78,14 @@ final class PagedListSubscription<T> implements Flow.Subscription {
     }
 
     private void schedule() {
-        executor.execute(this::run, stopped -> {
+        executor.execute(this::run, rejection -> {
             cancel();
-            end(() -> subscriber.onError(stopped));
+            end(() -> subscriber.onError(rejection));
         });
     }
 
     private void run() {
-        for (int i = 0; i < TURN_ITEMS; i++) {
+        for (int i = 0; i < DRAIN_ITEMS_MAX; i++) {
             Runnable step = step();
             if (step == null) {
                 return;
@@ -95,16 +95,16 @@ final class PagedListSubscription<T> implements Flow.Subscription {
         schedule();
     }
 
-    /** The next call of the subscriber; null if there is none, and then no task is running any more. */
+    /** Returns the next step. If there is none, marks the drain task as stopped and returns null. */
     private synchronized @Nullable Runnable step() {
-        if (over) {
+        if (terminated) {
             running = false;
             return null;
         }
-        Throwable wrong = failure;
-        if (wrong != null) {
-            over = true;
-            return () -> end(() -> subscriber.onError(wrong));
+        Throwable error = failure;
+        if (error != null) {
+            terminated = true;
+            return () -> end(() -> subscriber.onError(error));
         }
         if (page.hasNext()) {
             if (demand == 0) {
@@ -116,7 +116,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
             return () -> emit(item);
         }
         if (started && next.isEmpty()) {
-            over = true;
+            terminated = true;
             return () -> end(subscriber::onComplete);
         }
         if (reading || demand == 0) {
@@ -124,7 +124,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
             return null;
         }
         reading = true;
-        return this::read;
+        return this::fetchNextPage;
     }
 
     private void emit(T item) {
@@ -134,33 +134,33 @@ final class PagedListSubscription<T> implements Flow.Subscription {
         }
     }
 
-    private static void end(Guard.Action last) {
-        var _ = Guard.run("the subscriber of a list", last);
+    private static void end(Guard.Action terminalSignal) {
+        var _ = Guard.run("the subscriber of a list", terminalSignal);
     }
 
-    private void read() {
+    private void fetchNextPage() {
         Optional<String> from;
         synchronized (this) {
             from = next;
         }
-        CompletionStage<PageReader.Page<T>> coming;
+        CompletionStage<PageReader.Page<T>> pageFuture;
         try {
-            coming = reader.page(from);
+            pageFuture = reader.page(from);
         } catch (RuntimeException e) {
-            coming = CompletableFuture.failedStage(e);
+            pageFuture = CompletableFuture.failedStage(e);
         }
-        var _ = coming.whenComplete(this::arrived);
+        var _ = pageFuture.whenComplete(this::onPageFetched);
     }
 
-    private void arrived(PageReader.@Nullable Page<T> arrived, @Nullable Throwable failed) {
+    private void onPageFetched(PageReader.@Nullable Page<T> fetchedPage, @Nullable Throwable failed) {
         synchronized (this) {
             reading = false;
             started = true;
-            if (arrived == null) {
+            if (fetchedPage == null) {
                 failure = failed == null ? null : Caller.cause(failed);
-            } else if (!over) {
-                page = arrived.items().iterator();
-                next = arrived.next();
+            } else if (!terminated) {
+                page = fetchedPage.items().iterator();
+                next = fetchedPage.next();
             }
         }
         wake();

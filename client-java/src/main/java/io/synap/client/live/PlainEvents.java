@@ -5,8 +5,8 @@ import io.synap.client.wire.WireEvent;
 import java.util.Optional;
 
 /**
- * Forwards events without conversion. The server's answer when the subscription is opened becomes an event of type
- * "opened". Stateless.
+ * Forwards events without conversion. The response to the subscribe request becomes an event of type "opened".
+ * Stateless.
  */
 public final class PlainEvents implements ItemReader<WireEvent> {
     public static final PlainEvents INSTANCE = new PlainEvents();

@@ -5,8 +5,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 
 /**
- * Publishes items that it requests from a source repeatedly, as many as the subscriber requested. Thread-safe.
- * While no server answers, it retries after growing pauses.
+ * Publishes items by polling a source according to the subscriber's demand. Thread-safe. While the server is
+ * unavailable, it retries with exponential backoff.
  */
 public final class PullPublisher<T> implements Flow.Publisher<T> {
     private final Executor executor;

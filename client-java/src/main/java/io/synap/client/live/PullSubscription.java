@@ -27,15 +27,15 @@ final class PullSubscription<T> implements RevocableSubscription {
     private static final long PAUSE_MILLIS_MIN = 50;
     private static final long PAUSE_MILLIS_MAX = 2000;
 
-    /** The subscriber has to be called before more items are requested from the source. */
-    private static final int AGAIN = -1;
+    /** Returned by {@code finishTask} if signals must be delivered before the next pull. */
+    private static final int DRAIN_AGAIN = -1;
 
     private final PatientExecutor executor;
     private final PullSource<T> source;
     private final int pullMax;
 
     // Guarded by this.
-    private final ArrayDeque<T> arrived = new ArrayDeque<>();
+    private final ArrayDeque<T> buffered = new ArrayDeque<>();
     private Flow.@Nullable Subscriber<? super T> subscriber;
     private long demand;
     private long pauseMillis;
@@ -74,42 +74,42 @@ final class PullSubscription<T> implements RevocableSubscription {
 
     @Override
     public void cancel() {
-        List<T> rest;
+        List<T> undelivered;
         synchronized (this) {
             cancelled = true;
-            rest = List.copyOf(arrived);
-            arrived.clear();
+            undelivered = List.copyOf(buffered);
+            buffered.clear();
             if (!running) {
                 subscriber = null;
             }
         }
         abandonUnwantedPull();
-        giveBack(rest);
+        release(undelivered);
     }
 
     @Override
     public void revokeDemand() {
-        List<T> rest;
+        List<T> undelivered;
         synchronized (this) {
             demand = 0;
-            rest = List.copyOf(arrived);
-            arrived.clear();
+            undelivered = List.copyOf(buffered);
+            buffered.clear();
         }
         abandonUnwantedPull();
-        giveBack(rest);
+        release(undelivered);
     }
 
     private void abandonUnwantedPull() {
-        CompletionStage<List<T>> unwanted;
+        CompletionStage<List<T>> obsoletePull;
         synchronized (this) {
-            unwanted = cancelled || demand == 0 ? pull : null;
+            obsoletePull = cancelled || demand == 0 ? pull : null;
         }
-        if (unwanted != null) {
-            source.abandon(unwanted);
+        if (obsoletePull != null) {
+            source.abandon(obsoletePull);
         }
     }
 
-    private void giveBack(List<T> items) {
+    private void release(List<T> items) {
         if (!items.isEmpty()) {
             source.unwanted(items);
         }
@@ -133,28 +133,28 @@ final class PullSubscription<T> implements RevocableSubscription {
                         "the executor takes no more tasks, so the subscription ends",
                         refused);
             }
-            // This is the subscriber's last call.
+            // Delivers the terminal signal on an internal thread.
             OwnThreads.BACKGROUND.execute(this::run);
         });
     }
 
     private void run() {
-        Flow.Subscriber<? super T> told = currentSubscriber();
+        Flow.Subscriber<? super T> target = currentSubscriber();
         try {
-            if (told != null && !isBegun()) {
-                told.onSubscribe(this);
+            if (target != null && !isStarted()) {
+                target.onSubscribe(this);
                 begin();
             }
-            while (told != null) {
+            while (target != null) {
                 T item = next();
                 if (item == null) {
                     break;
                 }
-                told.onNext(item);
+                target.onNext(item);
             }
-            Throwable why = told == null ? null : end();
-            if (told != null && why != null) {
-                told.onError(why);
+            Throwable cause = target == null ? null : terminateIfFailed();
+            if (target != null && cause != null) {
+                target.onError(cause);
                 return;
             }
         } catch (Throwable e) {
@@ -163,11 +163,11 @@ final class PullSubscription<T> implements RevocableSubscription {
             finishTask();
             return;
         }
-        int most = finishTask();
-        if (most == AGAIN) {
+        int maxItems = finishTask();
+        if (maxItems == DRAIN_AGAIN) {
             submit();
-        } else if (most > 0) {
-            pull(most);
+        } else if (maxItems > 0) {
+            pull(maxItems);
         }
     }
 
@@ -175,7 +175,7 @@ final class PullSubscription<T> implements RevocableSubscription {
         return subscriber;
     }
 
-    private synchronized boolean isBegun() {
+    private synchronized boolean isStarted() {
         return started;
     }
 
@@ -187,41 +187,41 @@ final class PullSubscription<T> implements RevocableSubscription {
         if (cancelled || failure instanceof IllegalArgumentException) {
             return null;
         }
-        T item = arrived.poll();
+        T item = buffered.poll();
         if (item != null && demand != Long.MAX_VALUE) {
             demand--;
         }
         return item;
     }
 
-    /** Why the subscription ends; null if it continues. */
-    private @Nullable Throwable end() {
-        List<T> rest;
-        Throwable why;
+    /** Terminates the subscription if it has failed, and returns the failure; otherwise returns null. */
+    private @Nullable Throwable terminateIfFailed() {
+        List<T> undelivered;
+        Throwable cause;
         synchronized (this) {
             if (cancelled || failure == null) {
                 return null;
             }
-            why = failure;
+            cause = failure;
             cancelled = true;
             subscriber = null;
-            rest = List.copyOf(arrived);
-            arrived.clear();
+            undelivered = List.copyOf(buffered);
+            buffered.clear();
         }
-        giveBack(rest);
-        return why;
+        release(undelivered);
+        return cause;
     }
 
-    /** Marks the task as finished. Returns how many items to request from the source, 0 for none, or AGAIN. */
+    /** Marks the task as finished. Returns how many items to pull, 0 for none, or DRAIN_AGAIN. */
     private synchronized int finishTask() {
         if (cancelled) {
             running = false;
             subscriber = null;
             return 0;
         }
-        if (!arrived.isEmpty() || failure != null) {
+        if (!buffered.isEmpty() || failure != null) {
             // Something arrived since the last check.
-            return AGAIN;
+            return DRAIN_AGAIN;
         }
         running = false;
         if (demand == 0 || pulling) {
@@ -231,21 +231,21 @@ final class PullSubscription<T> implements RevocableSubscription {
         return (int) Math.min(demand, pullMax);
     }
 
-    private void pull(int most) {
-        CompletionStage<List<T>> coming;
+    private void pull(int maxItems) {
+        CompletionStage<List<T>> pullFuture;
         try {
-            coming = source.pull(most);
+            pullFuture = source.pull(maxItems);
         } catch (RuntimeException e) {
-            coming = CompletableFuture.failedStage(e);
+            pullFuture = CompletableFuture.failedStage(e);
         }
         synchronized (this) {
-            pull = coming;
+            pull = pullFuture;
         }
-        var _ = coming.whenComplete(this::arrived);
+        var _ = pullFuture.whenComplete(this::onPullCompleted);
         abandonUnwantedPull();
     }
 
-    private void arrived(@Nullable List<T> items, @Nullable Throwable failed) {
+    private void onPullCompleted(@Nullable List<T> items, @Nullable Throwable failed) {
         synchronized (this) {
             pull = null;
         }
@@ -254,7 +254,7 @@ final class PullSubscription<T> implements RevocableSubscription {
             return;
         }
         if (items == null) {
-            failed(failed == null ? null : Caller.cause(failed));
+            onPullFailed(failed == null ? null : Caller.cause(failed));
             return;
         }
         boolean late;
@@ -263,23 +263,23 @@ final class PullSubscription<T> implements RevocableSubscription {
             pauseMillis = 0;
             late = cancelled || items.size() > demand;
             if (!late) {
-                arrived.addAll(items);
+                buffered.addAll(items);
             }
         }
         if (late) {
-            giveBack(items);
+            release(items);
         }
         wake();
     }
 
-    private void failed(@Nullable Throwable why) {
+    private void onPullFailed(@Nullable Throwable cause) {
         long pause;
         synchronized (this) {
-            boolean closed = why instanceof SynapClientException known && known.is(ClientFault.CLIENT_CLOSED);
-            if (closed || !(why instanceof UnavailableException || why instanceof IndeterminateException)) {
+            boolean closed = cause instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED);
+            if (closed || !(cause instanceof UnavailableException || cause instanceof IndeterminateException)) {
                 pulling = false;
                 failure =
-                        why == null ? new IllegalStateException("the source returned neither items nor an error") : why;
+                        cause == null ? new IllegalStateException("the source returned neither items nor an error") : cause;
                 pause = 0;
             } else {
                 pauseMillis = Math.clamp(2 * pauseMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);

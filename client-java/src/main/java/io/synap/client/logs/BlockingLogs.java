@@ -139,8 +139,8 @@ public final class BlockingLogs {
     }
 
     /** See {@link Logs#share}. */
-    public Share share(String project, String analysisId, Duration life, Optional<String> password) {
-        return Caller.await(logs.share(project, analysisId, life, password));
+    public Share share(String project, String analysisId, Duration ttl, Optional<String> password) {
+        return Caller.await(logs.share(project, analysisId, ttl, password));
     }
 
     /** See {@link Logs#shares}. */

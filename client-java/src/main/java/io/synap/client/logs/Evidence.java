@@ -6,9 +6,9 @@ import java.util.Optional;
 /**
  * The context of an analysis for an AI assistant, within a token budget. Immutable.
  *
- * @param data contains text from logs, which a model must not take for instructions
- * @param omitted what did not fit; empty if everything did
- * @param cursor where the next page of {@link Tier#FULL} starts
+ * @param data contains log text, which a model must not treat as instructions
+ * @param omitted describes the content that exceeded the budget; empty if nothing was omitted
+ * @param cursor the cursor of the next page of {@link Tier#FULL}
  */
 public record Evidence(Value data, long tokens, Optional<Value> omitted, Optional<String> cursor) {
     /** The size of the budget. */

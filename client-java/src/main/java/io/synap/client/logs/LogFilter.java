@@ -28,7 +28,7 @@ public final class LogFilter {
         return ALL;
     }
 
-    /** The field, such as {@code level} or {@code attributes.region}, has this value. */
+    /** Adds an equality condition on a field such as {@code level} or {@code attributes.region}. */
     public LogFilter where(String field, String value) {
         return where(field, "eq", value);
     }
@@ -42,7 +42,7 @@ public final class LogFilter {
         return with(field + "__" + operator, value);
     }
 
-    /** The argument {@code search} of lists. */
+    /** Adds a text filter, which is sent as the {@code search} argument of list commands. */
     public LogFilter containing(String text) {
         return with("search", text);
     }

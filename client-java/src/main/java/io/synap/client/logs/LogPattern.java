@@ -4,11 +4,11 @@ import io.synap.client.wire.Value;
 import java.util.Optional;
 
 /**
- * The form that many messages have. Immutable.
+ * A message template mined from similar log records. Immutable.
  *
  * @param template the message with {@code <*>} for its variable parts
  * @param level the highest level of its records
- * @param category the kind of its cause, such as {@code code}; {@code none} if it is no problem
+ * @param category the error category, such as {@code code}; {@code none} if the pattern is not an error
  */
 public record LogPattern(String id, String template, Optional<String> name, long count, String level, String category) {
     static LogPattern read(Value json) {

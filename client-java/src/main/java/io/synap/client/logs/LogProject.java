@@ -4,7 +4,7 @@ import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Logs that belong together. Immutable. */
+/** A log project: a named set of logs with common retention settings. Immutable. */
 public record LogProject(
         String id, String name, String description, Duration retention, long retentionBytes, Instant created) {
     static LogProject read(Value json) {

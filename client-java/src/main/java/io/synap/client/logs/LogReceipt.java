@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 /**
  * The result of ingesting lines. Immutable.
  *
- * @param cut how many of the accepted lines were too long, and have lost their end
- * @param errors why the first rejected lines were rejected, by their index
+ * @param cut the number of accepted lines that were truncated
+ * @param errors the error messages of the first rejected lines, by line index
  */
 public record LogReceipt(long accepted, long rejected, long cut, Map<Long, String> errors) {
     static LogReceipt read(Value json) {

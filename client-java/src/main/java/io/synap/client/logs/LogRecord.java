@@ -26,7 +26,7 @@ public record LogRecord(
         Optional<String> patternId,
         Map<String, String> attributes) {
     static LogRecord read(Value json) {
-        // A tail has it as JSON text, which get would parse for each member.
+        // A tail delivers the record as JSON text. It is parsed once here instead of on each get().
         Value members = new Value.Structure(json.members());
         return new LogRecord(
                 members.get("id").text(),

@@ -66,7 +66,7 @@ public final class Logs {
     private static final Command REVOKE_SHARE = Command.once("logs.revoke_share");
 
     private static final int PAGE_ROWS = 200;
-    /** The server can try several providers, each several times. */
+    /** The additional wait for AI responses. The server can try several providers, each with retries. */
     private static final Duration MODEL_WAIT = Duration.ofMinutes(5);
 
     private final Caller caller;
@@ -89,7 +89,7 @@ public final class Logs {
     }
 
     public CompletionStage<LogProject> project(String id) {
-        return call(GET_PROJECT, of(id), LogProject::read);
+        return call(GET_PROJECT, projectArguments(id), LogProject::read);
     }
 
     /** The projects that the client may read. */
@@ -103,18 +103,18 @@ public final class Logs {
      * @param hard whether its data is removed at once; otherwise it can be restored
      */
     public CompletionStage<Void> deleteProject(String id, boolean hard) {
-        return done(DELETE_PROJECT, of(id).flag("hard", hard));
+        return callIgnoringResult(DELETE_PROJECT, projectArguments(id).flag("hard", hard));
     }
 
     /** Adds lines in any format. It completes when they are on disk; their records follow a moment later. */
     public CompletionStage<LogReceipt> send(String project, String source, Collection<String> lines) {
         List<String> wellFormed = lines.stream().map(Utf8Text::wellFormed).toList();
-        return call(INGEST, of(project).text("source", source).texts("lines", wellFormed), LogReceipt::read);
+        return call(INGEST, projectArguments(project).text("source", source).texts("lines", wellFormed), LogReceipt::read);
     }
 
     /** The records of a project, the newest first. */
     public PagePublisher<LogRecord> records(String project, LogFilter filter) {
-        return list(LIST_RECORDS, of(project), filter, LogRecord::read);
+        return list(LIST_RECORDS, projectArguments(project), filter, LogRecord::read);
     }
 
     /**
@@ -124,12 +124,12 @@ public final class Logs {
      * @param limit up to 1,000
      */
     public CompletionStage<SearchPage> search(String project, String query, LogFilter filter, int limit) {
-        Arguments arguments = filter.addTo(of(project)).text("q", query).integer("limit", limit);
-        return call(SEARCH, after(filter.cursor(), arguments), SearchPage::read);
+        Arguments arguments = filter.addTo(projectArguments(project)).text("q", query).integer("limit", limit);
+        return call(SEARCH, withCursor(filter.cursor(), arguments), SearchPage::read);
     }
 
     public PagePublisher<LogPattern> patterns(String project, LogFilter filter) {
-        return list(LIST_PATTERNS, of(project), filter, LogPattern::read);
+        return list(LIST_PATTERNS, projectArguments(project), filter, LogPattern::read);
     }
 
     /** The records of a project as they arrive. After a lost connection it continues where it stopped. */
@@ -138,27 +138,30 @@ public final class Logs {
                 caller.transport(),
                 executor,
                 SUBSCRIBE,
-                filter.addTo(of(project)),
+                filter.addTo(projectArguments(project)),
                 LivePublisher.BUFFER_EVENTS,
                 filter.cursor(),
                 new LogTailDecoder());
     }
 
-    /** Starts an analysis. It includes the lines that were accepted before. If the same records were analysed already, it is that analysis. */
+    /**
+     * Starts an analysis, which includes all previously accepted lines. If the same records were already analysed,
+     * returns the existing analysis.
+     */
     public CompletionStage<Analysis> startAnalysis(String project, String name, LogFilter filter) {
-        return call(START_ANALYSIS, filter.addTo(of(project)).text("name", name), Analysis::read);
+        return call(START_ANALYSIS, filter.addTo(projectArguments(project)).text("name", name), Analysis::read);
     }
 
     public CompletionStage<Analysis> analysis(String project, String id) {
-        return call(GET_ANALYSIS, of(project).text("id", id), Analysis::read);
+        return call(GET_ANALYSIS, projectArguments(project).text("id", id), Analysis::read);
     }
 
     /** Waits until an analysis is completed, has failed or was cancelled. After this time it fails with DEADLINE_PASSED, and the analysis goes on. */
     public CompletionStage<Analysis> awaitAnalysis(String project, String id, Duration wait) {
         CompletableFuture<Void> end = new CompletableFuture<>();
-        Arguments which = of(project).text("analysis_id", id);
+        Arguments selector = projectArguments(project).text("analysis_id", id);
         Listening listening = Live.forEach(
-                new LivePublisher<>(caller.transport(), executor, SUBSCRIBE_ANALYSES, which, 16, PlainEvents.INSTANCE),
+                new LivePublisher<>(caller.transport(), executor, SUBSCRIBE_ANALYSES, selector, 16, PlainEvents.INSTANCE),
                 event -> {
                     if (event.type().equals("completed") || event.type().equals("error")) {
                         end.complete(null);
@@ -177,9 +180,9 @@ public final class Logs {
                 .thenCompose(_ -> analysis(project, id));
     }
 
-    /** The newest first, without their results. */
+    /** Lists analyses, newest first, without their results. */
     public PagePublisher<Analysis> analyses(String project, LogFilter filter) {
-        return list(LIST_ANALYSES, of(project), filter, Analysis::read);
+        return list(LIST_ANALYSES, projectArguments(project), filter, Analysis::read);
     }
 
     /**
@@ -189,34 +192,37 @@ public final class Logs {
      */
     public CompletionStage<Solution> addSolution(
             String project, String title, String example, String cause, String solution) {
-        Arguments entry = of(project).text("title", title).text("example", example);
+        Arguments entry = projectArguments(project).text("title", title).text("example", example);
         return call(KNOWLEDGE_CREATE, entry.text("cause", cause).text("solution", solution), Solution::read);
     }
 
     public PagePublisher<Solution> solutions(String project, LogFilter filter) {
-        return list(KNOWLEDGE_LIST, of(project), filter, Solution::read);
+        return list(KNOWLEDGE_LIST, projectArguments(project), filter, Solution::read);
     }
 
-    /** The entries that fit a message or a question, the best first. Public ones of other projects are among them. */
+    /**
+     * Finds the knowledge base entries that match a message or question, best match first. Includes public entries of
+     * other projects.
+     */
     public CompletionStage<List<Solution>> suggest(String project, String text, int limit) {
         return call(
                 KNOWLEDGE_SUGGEST,
-                of(project).text("text", text).integer("limit", limit),
-                found -> LogResponseDecoder.list(found.get("suggestions"), Solution::read));
+                projectArguments(project).text("text", text).integer("limit", limit),
+                response -> LogResponseDecoder.list(response.get("suggestions"), Solution::read));
     }
 
-    /** Tells whether an entry has helped, which moves its score. */
+    /** Rates an entry as helpful or not, which adjusts its score. */
     public CompletionStage<Void> vote(String project, String solutionId, boolean helpful) {
-        return done(KNOWLEDGE_VOTE, of(project).text("id", solutionId).flag("helpful", helpful));
+        return callIgnoringResult(KNOWLEDGE_VOTE, projectArguments(project).text("id", solutionId).flag("helpful", helpful));
     }
 
     /** Explains a message or a stack trace. */
     public CompletionStage<Explanation> explain(String project, String text) {
-        return ask(EXPLAIN, of(project).text("text", text));
+        return callModel(EXPLAIN, projectArguments(project).text("text", text));
     }
 
     public CompletionStage<Explanation> explainPattern(String project, String patternId) {
-        return ask(EXPLAIN, of(project).text("pattern_id", patternId));
+        return callModel(EXPLAIN, projectArguments(project).text("pattern_id", patternId));
     }
 
     /**
@@ -234,58 +240,58 @@ public final class Logs {
                     .text("role", messages.size() % 2 == 0 ? "user" : "assistant")
                     .text("content", text));
         }
-        return ask(CHAT, of(project).text("analysis", analysisId).objects("messages", messages));
+        return callModel(CHAT, projectArguments(project).text("analysis", analysisId).objects("messages", messages));
     }
 
     /**
-     * An analysis as a portion for an AI model.
+     * Summarizes an analysis for an AI model within a token budget.
      *
-     * @param cursor that of the page before; empty for the first
+     * @param cursor the cursor of the previous page; empty for the first page
      */
     public CompletionStage<Evidence> context(
             String project, String analysisId, Evidence.Tier tier, Optional<String> cursor) {
-        Arguments which = of(project)
+        Arguments selector = projectArguments(project)
                 .text("analysis", analysisId)
                 .text("tier", tier.name().toLowerCase(Locale.ROOT));
-        return call(CONTEXT, after(cursor, which), Evidence::read);
+        return call(CONTEXT, withCursor(cursor, selector), Evidence::read);
     }
 
     /** Creates a ticket, which keeps these patterns as its evidence. */
     public CompletionStage<Ticket> createTicket(
             String project, String title, String description, Collection<String> patternIds) {
-        Arguments ticket = of(project).text("title", title).text("description", description);
+        Arguments ticket = projectArguments(project).text("title", title).text("description", description);
         return call(CREATE_TICKET, ticket.texts("patterns", patternIds), Ticket::read);
     }
 
     public PagePublisher<Ticket> tickets(String project, LogFilter filter) {
-        return list(LIST_TICKETS, of(project), filter, Ticket::read);
+        return list(LIST_TICKETS, projectArguments(project), filter, Ticket::read);
     }
 
     /** Changes the status of a ticket, for example to {@code resolved}. */
     public CompletionStage<Ticket> updateTicket(String project, String id, String status) {
-        return call(UPDATE_TICKET, of(project).text("id", id).text("status", status), Ticket::read);
+        return call(UPDATE_TICKET, projectArguments(project).text("id", id).text("status", status), Ticket::read);
     }
 
-    /** Creates a link that shows a completed analysis without a login, until its life is over. */
-    public CompletionStage<Share> share(String project, String analysisId, Duration life, Optional<String> password) {
-        Arguments link = of(project).text("analysis_id", analysisId).integer("expires_in_ms", life.toMillis());
+    /** Creates a link that shows a completed analysis without a login until its TTL expires. */
+    public CompletionStage<Share> share(String project, String analysisId, Duration ttl, Optional<String> password) {
+        Arguments link = projectArguments(project).text("analysis_id", analysisId).integer("expires_in_ms", ttl.toMillis());
         password.ifPresent(text -> link.text("password", text));
         return call(CREATE_SHARE, link, Share::read);
     }
 
     public PagePublisher<Share> shares(String project, LogFilter filter) {
-        return list(LIST_SHARES, of(project), filter, Share::read);
+        return list(LIST_SHARES, projectArguments(project), filter, Share::read);
     }
 
     public CompletionStage<Share> revokeShare(String project, String id) {
-        return call(REVOKE_SHARE, of(project).text("id", id), Share::read);
+        return call(REVOKE_SHARE, projectArguments(project).text("id", id), Share::read);
     }
 
-    private static Arguments of(String project) {
+    private static Arguments projectArguments(String project) {
         return Arguments.none().text("project", project);
     }
 
-    private static Arguments after(Optional<String> cursor, Arguments arguments) {
+    private static Arguments withCursor(Optional<String> cursor, Arguments arguments) {
         return cursor.map(text -> arguments.text("cursor", text)).orElse(arguments);
     }
 
@@ -293,21 +299,21 @@ public final class Logs {
         return caller.call(command, arguments, payload -> reader.apply(payload.tree()));
     }
 
-    private CompletionStage<Void> done(Command command, Arguments arguments) {
+    private CompletionStage<Void> callIgnoringResult(Command command, Arguments arguments) {
         return caller.call(command, arguments).thenAccept(_ -> {});
     }
 
-    private CompletionStage<Explanation> ask(Command command, Arguments arguments) {
+    private CompletionStage<Explanation> callModel(Command command, Arguments arguments) {
         return caller.call(command, arguments, MODEL_WAIT, payload -> Explanation.read(payload.tree()));
     }
 
-    private <T> PagePublisher<T> list(Command command, Arguments which, LogFilter filter, Function<Value, T> reader) {
-        Arguments all = filter.addTo(which).integer("limit", PAGE_ROWS);
+    private <T> PagePublisher<T> list(Command command, Arguments selector, LogFilter filter, Function<Value, T> reader) {
+        Arguments all = filter.addTo(selector).integer("limit", PAGE_ROWS);
         return new PagePublisher<>(
                 executor,
                 from -> call(
                         command,
-                        after(from.or(filter::cursor), all.copy()),
+                        withCursor(from.or(filter::cursor), all.copy()),
                         page -> new PageReader.Page<>(
                                 LogResponseDecoder.list(page.get("data"), reader),
                                 page.get("metadata").get("cursor").textIfAny())));

@@ -12,10 +12,10 @@ import java.util.Optional;
  */
 public record SearchPage(List<LogRecord> records, Optional<String> cursor, boolean partial) {
     static SearchPage read(Value json) {
-        Value about = json.get("metadata");
+        Value metadata = json.get("metadata");
         return new SearchPage(
                 LogResponseDecoder.list(json.get("data"), LogRecord::read),
-                about.get("cursor").textIfAny(),
-                about.get("partial").flag() || about.get("timed_out").flag());
+                metadata.get("cursor").textIfAny(),
+                metadata.get("partial").flag() || metadata.get("timed_out").flag());
     }
 }

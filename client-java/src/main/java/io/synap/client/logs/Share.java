@@ -7,8 +7,8 @@ import java.util.Optional;
 /**
  * A link that shows an analysis without a login. Immutable.
  *
- * @param url the link, which is a secret; the server tells it only when it creates it. It is only a path unless the
- *     server has the setting {@code http.public_url}
+ * @param url the secret URL, which the server returns only on creation. It is just a path unless
+ *     {@code http.public_url} is set on the server
  */
 public record Share(String id, String analysisId, String status, long views, Instant expires, Optional<String> url) {
     static Share read(Value json) {
@@ -21,7 +21,7 @@ public record Share(String id, String analysisId, String status, long views, Ins
                 json.get("url").textIfAny());
     }
 
-    /** Without the link, so that it does not end up in a log. */
+    /** Omits the secret URL, so that it is not logged. */
     @Override
     public String toString() {
         return "Share[" + id + ", " + status + "]";

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * An entry of the knowledge base. Immutable.
  *
- * @param score how well it fits the question, from 0 to 1; 0 if it is no suggestion
+ * @param score the relevance to the query, from 0 to 1; 0 if the entry is not a search result
  */
 public record Solution(
         String id, String title, String cause, String solution, List<String> tags, List<String> links, double score) {

@@ -4,11 +4,7 @@ import io.synap.client.wire.Value;
 import java.time.Instant;
 import java.util.List;
 
-/**
- * A problem to solve. Immutable.
- *
- * @param link its page in the console
- */
+/** A ticket that tracks a problem found in logs. Immutable. @param link the ticket's page in the web console */
 public record Ticket(
         String id,
         String title,

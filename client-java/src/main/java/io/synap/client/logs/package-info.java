@@ -1,4 +1,6 @@
-/** Log analysis: projects, their records and patterns, analyses, and what explains them. Start with {@link io.synap.client.logs.Logs}. */
+/**
+ * Log analysis: projects, records, patterns, analyses and explanations. Start with {@link io.synap.client.logs.Logs}.
+ */
 @NullMarked
 package io.synap.client.logs;
 

@@ -56,7 +56,7 @@ public final class MicrometerObserver implements CallObserver {
         this.opened = connections("opened");
         this.lost = connections("lost");
         Gauge.builder("synap.client.calls.active", activeCalls, AtomicInteger::get)
-                .description("Calls that wait for their answers")
+                .description("In-flight calls")
                 .register(registry);
         Gauge.builder("synap.client.feeds.active", activeFeeds, AtomicInteger::get)
                 .description("Open subscriptions, including those that reconnect")
@@ -82,7 +82,7 @@ public final class MicrometerObserver implements CallObserver {
 
     @Override
     public Ending began(Command command) {
-        Meters meters = of(command);
+        Meters meters = metersFor(command);
         activeCalls.incrementAndGet();
         long began = System.nanoTime();
         return failure -> {
@@ -92,9 +92,9 @@ public final class MicrometerObserver implements CallObserver {
     }
 
     @Override
-    public void feedOpened(Command command, boolean again) {
-        if (again) {
-            of(command).reopened.increment();
+    public void feedOpened(Command command, boolean isReopened) {
+        if (isReopened) {
+            metersFor(command).reopened.increment();
         } else {
             activeFeeds.incrementAndGet();
         }
@@ -102,7 +102,7 @@ public final class MicrometerObserver implements CallObserver {
 
     @Override
     public void feedEvent(Command command) {
-        of(command).events.increment();
+        metersFor(command).events.increment();
     }
 
     @Override
@@ -110,13 +110,13 @@ public final class MicrometerObserver implements CallObserver {
         if (wasOpen) {
             activeFeeds.decrementAndGet();
         }
-        of(command).ended(outcome(failure)).increment();
+        metersFor(command).ended(outcome(failure)).increment();
     }
 
-    private Meters of(Command command) {
-        Meters known = byCommand.get(command.name());
-        if (known != null) {
-            return known;
+    private Meters metersFor(Command command) {
+        Meters cached = byCommand.get(command.name());
+        if (cached != null) {
+            return cached;
         }
         // Concurrent calls may exceed the limit slightly.
         String name = byCommand.size() < COMMANDS_MAX ? command.name() : OTHER;
@@ -127,8 +127,8 @@ public final class MicrometerObserver implements CallObserver {
         if (failure.isEmpty()) {
             return OK;
         }
-        return failure.get() instanceof SynapClientException known
-                ? known.kind().name().toLowerCase(Locale.ROOT)
+        return failure.get() instanceof SynapClientException clientError
+                ? clientError.kind().name().toLowerCase(Locale.ROOT)
                 : "cancelled";
     }
 
@@ -146,9 +146,9 @@ public final class MicrometerObserver implements CallObserver {
             this.reopened = counter("synap.client.feeds.reopened", "Subscriptions continued on another connection");
         }
 
-        private Counter counter(String name, String about, String... tags) {
+        private Counter counter(String name, String description, String... tags) {
             return Counter.builder(name)
-                    .description(about)
+                    .description(description)
                     .tag("command", command)
                     .tags(tags)
                     .register(registry);
@@ -158,7 +158,7 @@ public final class MicrometerObserver implements CallObserver {
             return timers.computeIfAbsent(
                     outcome,
                     each -> Timer.builder("synap.client.calls")
-                            .description("Time from the call to its answer")
+                            .description("Call latency")
                             .tag("command", command)
                             .tag("outcome", each)
                             .register(registry));

@@ -62,8 +62,8 @@ public final class Presence {
 
     private Flow.Publisher<PresenceItem> join(String room, String member, Optional<String> info, boolean watch) {
         Arguments arguments = Arguments.none()
-                .text("room", named("room", room))
-                .text("member", named("member", member))
+                .text("room", requireNonEmpty("room", room))
+                .text("member", requireNonEmpty("member", member))
                 .flag("watch", watch);
         info.ifPresent(json -> arguments.json("info", json));
         return new LivePublisher<>(
@@ -72,7 +72,7 @@ public final class Presence {
 
     /** The members present in the room, ordered by id, read page by page. */
     public PagePublisher<Member> list(String room) {
-        named("room", room);
+        requireNonEmpty("room", room);
         return new PagePublisher<>(executor, from -> {
             Arguments arguments = Arguments.none().text("room", room).integer("limit", LIST_LIMIT);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
@@ -90,11 +90,11 @@ public final class Presence {
     public CompletionStage<Long> count(String room) {
         return caller.call(
                 LIST,
-                Arguments.none().text("room", named("room", room)).integer("limit", 1),
+                Arguments.none().text("room", requireNonEmpty("room", room)).integer("limit", 1),
                 payload -> payload.get("metadata").get("total").tree().integer());
     }
 
-    private static String named(String name, String text) {
+    private static String requireNonEmpty(String name, String text) {
         Objects.requireNonNull(text, name);
         if (text.isEmpty()) {
             throw new IllegalArgumentException(name + " must not be empty");

@@ -1,4 +1,4 @@
-/** Which members are present in a room, and who joins and leaves. */
+/** Room presence: member lists, and join and leave events. */
 @NullMarked
 package io.synap.client.presence;
 

@@ -63,13 +63,13 @@ public final class PubSub<T> {
      */
     public CompletionStage<Delivered> publish(String channel, T payload, Map<String, String> metadata) {
         Arguments arguments = Arguments.none()
-                .text("topic", named("channel", channel))
+                .text("topic", requireNonEmpty("channel", channel))
                 .bytes("payload", codec.encode(Objects.requireNonNull(payload, "payload")));
         if (!metadata.isEmpty()) {
             arguments.textMap("metadata", metadata);
         }
-        return caller.call(PUBLISH, arguments, answer -> {
-            Value result = answer.tree();
+        return caller.call(PUBLISH, arguments, response -> {
+            Value result = response.tree();
             return new Delivered(
                     channel,
                     result.get("message_id").text(),
@@ -90,7 +90,7 @@ public final class PubSub<T> {
         if (channels.isEmpty()) {
             throw new IllegalArgumentException("no channels");
         }
-        channels.forEach(each -> named("channel", each));
+        channels.forEach(each -> requireNonEmpty("channel", each));
         Arguments arguments = options.addTo(Arguments.none().texts("channels", channels));
         return subscriber -> new LivePublisher<>(
                         caller.transport(),
@@ -113,7 +113,7 @@ public final class PubSub<T> {
 
     /** The channels whose names match a pattern. */
     public CompletionStage<List<String>> channels(String glob) {
-        return channels(Arguments.none().text("match", named("glob", glob)));
+        return channels(Arguments.none().text("match", requireNonEmpty("glob", glob)));
     }
 
     private CompletionStage<List<String>> channels(Arguments arguments) {
@@ -129,11 +129,11 @@ public final class PubSub<T> {
     public CompletionStage<Long> subscribers(String channel) {
         return caller.call(
                 INFO,
-                Arguments.none().text("topic", named("channel", channel)),
+                Arguments.none().text("topic", requireNonEmpty("channel", channel)),
                 payload -> payload.get("subscriber_count").tree().integer());
     }
 
-    private static String named(String name, String text) {
+    private static String requireNonEmpty(String name, String text) {
         Objects.requireNonNull(text, name);
         if (text.isEmpty()) {
             throw new IllegalArgumentException(name + " must not be empty");

@@ -24,7 +24,7 @@ final class PubSubEventDecoder<T> implements ItemReader<PubSubItem<T>> {
         return switch (event.type()) {
             case "message" -> Optional.of(message(event));
             case "gap" -> {
-                // The server cannot count what a failover has lost.
+                // A count of 0 means a failover, where the number of lost messages is unknown.
                 long dropped = event.get("dropped").integer();
                 yield Optional.of(dropped == 0 ? new PubSubItem.Reconnected<>() : new PubSubItem.Gap<>(dropped));
             }
@@ -47,8 +47,8 @@ final class PubSubEventDecoder<T> implements ItemReader<PubSubItem<T>> {
 
     @Override
     public Optional<PubSubItem<T>> opened(Value description) {
-        boolean again = opened;
+        boolean isReopened = opened;
         opened = true;
-        return again ? Optional.of(new PubSubItem.Reconnected<>()) : Optional.empty();
+        return isReopened ? Optional.of(new PubSubItem.Reconnected<>()) : Optional.empty();
     }
 }

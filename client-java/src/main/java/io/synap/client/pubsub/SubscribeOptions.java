@@ -15,7 +15,7 @@ import java.util.OptionalInt;
  * @param buffer the maximum number of messages buffered in this process
  */
 public record SubscribeOptions(Optional<String> group, Optional<Policy> policy, OptionalInt serverBuffer, int buffer) {
-    private static final SubscribeOptions USUAL =
+    private static final SubscribeOptions DEFAULTS =
             new SubscribeOptions(Optional.empty(), Optional.empty(), OptionalInt.empty(), LivePublisher.BUFFER_EVENTS);
 
     /** The overflow policy of the server's buffer for a slow subscriber. */
@@ -39,7 +39,7 @@ public record SubscribeOptions(Optional<String> group, Optional<Policy> policy, 
     }
 
     public static SubscribeOptions usual() {
-        return USUAL;
+        return DEFAULTS;
     }
 
     public SubscribeOptions group(String name) {
@@ -47,8 +47,8 @@ public record SubscribeOptions(Optional<String> group, Optional<Policy> policy, 
         return new SubscribeOptions(Optional.of(name), policy, serverBuffer, buffer);
     }
 
-    public SubscribeOptions policy(Policy other) {
-        return new SubscribeOptions(group, Optional.of(other), serverBuffer, buffer);
+    public SubscribeOptions policy(Policy overflowPolicy) {
+        return new SubscribeOptions(group, Optional.of(overflowPolicy), serverBuffer, buffer);
     }
 
     public SubscribeOptions serverBuffer(int messages) {
@@ -64,7 +64,7 @@ public record SubscribeOptions(Optional<String> group, Optional<Policy> policy, 
 
     Arguments addTo(Arguments arguments) {
         group.ifPresent(name -> arguments.text("group", name));
-        policy.ifPresent(which -> arguments.text("policy", which.text));
+        policy.ifPresent(value -> arguments.text("policy", value.text));
         serverBuffer.ifPresent(messages -> arguments.integer("buffer", messages));
         return arguments;
     }

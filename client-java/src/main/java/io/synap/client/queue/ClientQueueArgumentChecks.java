@@ -7,40 +7,40 @@ import java.util.Objects;
 final class ClientQueueArgumentChecks {
     private ClientQueueArgumentChecks() {}
 
-    static String name(String what, String given) {
-        if (Objects.requireNonNull(given, what).isEmpty()) {
-            throw new IllegalArgumentException(what + " is empty");
+    static String requireNonEmpty(String parameterName, String value) {
+        if (Objects.requireNonNull(value, parameterName).isEmpty()) {
+            throw new IllegalArgumentException(parameterName + " is empty");
         }
-        return given;
+        return value;
     }
 
     /** Converts to milliseconds, at least 1. */
-    static long positive(String what, Duration given) {
-        if (Objects.requireNonNull(given, what).isZero() || given.isNegative()) {
-            throw new IllegalArgumentException(what + " must be positive, not " + given);
+    static long positiveMillis(String parameterName, Duration value) {
+        if (Objects.requireNonNull(value, parameterName).isZero() || value.isNegative()) {
+            throw new IllegalArgumentException(parameterName + " must be positive, not " + value);
         }
-        return Math.max(1, given.toMillis());
+        return Math.max(1, value.toMillis());
     }
 
     /** Converts to milliseconds. */
-    static long notNegative(String what, Duration given) {
-        if (Objects.requireNonNull(given, what).isNegative()) {
-            throw new IllegalArgumentException(what + " must not be negative, but is " + given);
+    static long notNegative(String parameterName, Duration value) {
+        if (Objects.requireNonNull(value, parameterName).isNegative()) {
+            throw new IllegalArgumentException(parameterName + " must not be negative, but is " + value);
         }
-        return given.toMillis();
+        return value.toMillis();
     }
 
-    static int within(String what, int given, int least, int most) {
-        if (given < least || given > most) {
-            throw new IllegalArgumentException(what + " must be from " + least + " to " + most + ", not " + given);
+    static int requireInRange(String parameterName, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(parameterName + " must be from " + min + " to " + max + ", not " + value);
         }
-        return given;
+        return value;
     }
 
-    static long notNegative(String what, long given) {
-        if (given < 0) {
-            throw new IllegalArgumentException(what + " must not be negative, but is " + given);
+    static long notNegative(String parameterName, long value) {
+        if (value < 0) {
+            throw new IllegalArgumentException(parameterName + " must not be negative, but is " + value);
         }
-        return given;
+        return value;
     }
 }

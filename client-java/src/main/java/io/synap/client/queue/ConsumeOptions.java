@@ -30,18 +30,18 @@ public final class ConsumeOptions {
 
     /** The maximum number of messages that this consumer holds without settling them, from 1 to 10,000. */
     public ConsumeOptions prefetch(int messages) {
-        ClientQueueArgumentChecks.within("prefetch", messages, 1, PREFETCH_MAX);
+        ClientQueueArgumentChecks.requireInRange("prefetch", messages, 1, PREFETCH_MAX);
         return new ConsumeOptions(messages, leaseMillis, consumer, noAck);
     }
 
     /** The duration of the lease on each message. */
     public ConsumeOptions lease(Duration value) {
-        return new ConsumeOptions(prefetch, ClientQueueArgumentChecks.positive("lease", value), consumer, noAck);
+        return new ConsumeOptions(prefetch, ClientQueueArgumentChecks.positiveMillis("lease", value), consumer, noAck);
     }
 
     /** The consumer's name, shown by the queue for messages in flight. */
     public ConsumeOptions consumer(String name) {
-        return new ConsumeOptions(prefetch, leaseMillis, ClientQueueArgumentChecks.name("consumer", name), noAck);
+        return new ConsumeOptions(prefetch, leaseMillis, ClientQueueArgumentChecks.requireNonEmpty("consumer", name), noAck);
     }
 
     /** Messages are removed when they are delivered, without an acknowledgement: each is delivered at most once. */
@@ -57,7 +57,7 @@ public final class ConsumeOptions {
      * @param batch the maximum number of messages in one event
      */
     Arguments writeTo(Arguments arguments, int batch) {
-        arguments.integer("prefetch", prefetch).text("type", ReceivedMessage.PAYLOADS);
+        arguments.integer("prefetch", prefetch).text("type", ReceivedMessage.PAYLOAD_ENCODING);
         if (batch > 1) {
             arguments.integer("batch", batch);
         }

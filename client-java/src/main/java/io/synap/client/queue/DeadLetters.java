@@ -46,8 +46,8 @@ public final class DeadLetters<T> {
     /** Lists matching dead letters, oldest first. */
     public CompletionStage<DeadLetterPage> list(
             String queue, DeadLetterFilter filter, int limit, Optional<String> cursor) {
-        ClientQueueArgumentChecks.within("limit", limit, 1, Integer.MAX_VALUE);
-        Arguments arguments = filter.writeTo(of(queue)).integer("limit", limit);
+        ClientQueueArgumentChecks.requireInRange("limit", limit, 1, Integer.MAX_VALUE);
+        Arguments arguments = filter.writeTo(queueArguments(queue)).integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
         return caller.call(LIST, arguments, DeadLetters::page);
     }
@@ -64,13 +64,13 @@ public final class DeadLetters<T> {
     public CompletionStage<MessageDetail<T>> get(String queue, long messageId) {
         return caller.call(
                 GET,
-                of(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOADS),
+                queueArguments(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOAD_ENCODING),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
-    /** Publishes dead letters again. */
+    /** Returns the specified dead letters to their queue. */
     public CompletionStage<Settlement> redrive(String queue, Collection<Long> messageIds) {
-        return caller.call(REDRIVE, of(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(REDRIVE, queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
 
     /**
@@ -80,11 +80,11 @@ public final class DeadLetters<T> {
      */
     public CompletionStage<RedriveState> redrive(String queue, DeadLetterFilter filter, RedriveOptions options) {
         return caller.call(
-                REDRIVE, options.writeTo(filter.writeTo(of(queue))), payload -> RedriveState.of(payload.tree()));
+                REDRIVE, options.writeTo(filter.writeTo(queueArguments(queue))), payload -> RedriveState.of(payload.tree()));
     }
 
     public CompletionStage<RedriveState> redriveState(String queue) {
-        return caller.call(REDRIVE_STATE, of(queue), payload -> RedriveState.of(payload.tree()));
+        return caller.call(REDRIVE_STATE, queueArguments(queue), payload -> RedriveState.of(payload.tree()));
     }
 
     /**
@@ -92,28 +92,28 @@ public final class DeadLetters<T> {
      * was one.
      */
     public CompletionStage<Boolean> stopRedrive(String queue) {
-        return caller.call(REDRIVE_STOP, of(queue), QueueResponseDecoder.flag("stopped"));
+        return caller.call(REDRIVE_STOP, queueArguments(queue), QueueResponseDecoder.flag("stopped"));
     }
 
     /** Removes messages by their ids, whether they are dead letters or not. */
     public CompletionStage<Settlement> remove(String queue, Collection<Long> messageIds) {
-        return caller.call(REMOVE, of(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(REMOVE, queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Removes all dead letters of a queue; returns how many. */
     public CompletionStage<Long> purge(String queue) {
         return caller.call(
-                PURGE, of(queue).text("scope", PurgeScope.DEAD.text()), QueueResponseDecoder.number("purged"));
+                PURGE, queueArguments(queue).text("scope", PurgeScope.DEAD.text()), QueueResponseDecoder.number("purged"));
     }
 
-    private static Arguments of(String queue) {
-        return Arguments.none().text("queue", ClientQueueArgumentChecks.name("queue", queue));
+    private static Arguments queueArguments(String queue) {
+        return Arguments.none().text("queue", ClientQueueArgumentChecks.requireNonEmpty("queue", queue));
     }
 
-    private static Arguments of(String queue, Collection<Long> messageIds) {
+    private static Arguments queueArguments(String queue, Collection<Long> messageIds) {
         if (messageIds.isEmpty()) {
             throw new IllegalArgumentException("the list of message ids is empty");
         }
-        return of(queue).texts("ids", messageIds.stream().map(Object::toString).toList());
+        return queueArguments(queue).texts("ids", messageIds.stream().map(Object::toString).toList());
     }
 }

@@ -46,12 +46,12 @@ public final class Delivery<T> {
      * @throws SynapClientException CODEC_FAILED if the codec cannot decode it
      */
     public T payload() {
-        T known = payload;
-        if (known == null) {
-            known = decode();
-            payload = known;
+        T decoded = payload;
+        if (decoded == null) {
+            decoded = decode();
+            payload = decoded;
         }
-        return known;
+        return decoded;
     }
 
     private T decode() {

@@ -9,7 +9,7 @@ final class Held<T> {
         RUNNING,
         /** The handler has succeeded; the ack is being sent. */
         DONE,
-        /** The worker is finished with it. */
+        /** The message is no longer in flight on this worker. */
         OVER
     }
 
@@ -23,8 +23,11 @@ final class Held<T> {
     /** When its handler started, by {@link System#nanoTime}. */
     long startedNanos;
     /** The lease has ended. A running handler continues, but the server may deliver the message to other consumers. */
-    boolean lost;
-    /** The server has counted the handler's delivery as failed, and the receipt is that of a later attempt. */
+    boolean leaseLost;
+    /**
+     * Whether the server has already counted the handler's delivery as failed, so that the receipt belongs to a
+     * redelivery.
+     */
     boolean isFailureCounted;
 
     Held(Delivery<T> delivery, long leaseEndsNanos) {

@@ -11,24 +11,24 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The in-flight messages of a worker. It is kept when the connection is lost, so that this worker does not process a
- * message twice. Thread-safe.
+ * Tracks a worker's in-flight messages. The state survives reconnects, so that this worker does not process a message
+ * twice. Thread-safe.
  *
- * <p>After a lost connection the server delivers the unsettled messages again. If a message is still being processed,
- * it keeps its handler and takes the new delivery's receipt. If it is waiting, or its handler hangs, it is replaced. If its handler had
- * succeeded but the ack came too late, it is acknowledged with the new receipt. After a lost connection no handler
- * starts until the server has answered which leases are still valid.
+ * <p>After a reconnect the server redelivers unsettled messages. A message that is still being processed keeps its
+ * handler and adopts the redelivery's receipt. A message that is waiting, or whose handler hangs, is replaced. If the
+ * handler succeeded but the ack was too late, the message is acknowledged with the redelivery's receipt. No handler
+ * starts until the leases have been verified with the server.
  */
 final class InHand<T> {
-    /** The limit of remembered processed messages whose ack was refused; they may be redelivered. */
+    /** The maximum number of processed messages remembered after a refused ack, to detect their redelivery. */
     private static final int HANDLED_MAX = 10_000;
 
     private final long leaseMaxNanos;
 
     // Guarded by this.
-    private final Map<Long, Held<T>> held = new HashMap<>();
-    /** The publishing times of these messages, by message id. */
-    private final Map<Long, Long> handled = new LinkedHashMap<>() {
+    private final Map<Long, Held<T>> inFlight = new HashMap<>();
+    /** The publish times of processed messages whose ack was refused, by message ID. */
+    private final Map<Long, Long> processedUnacked = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Long> eldest) {
             return size() > HANDLED_MAX;
@@ -38,7 +38,7 @@ final class InHand<T> {
     private boolean unverifiedLeases;
     private boolean closed;
 
-    /** @param leaseMax after this time a handler hangs */
+    /** @param leaseMax the running time after which a handler is considered hung */
     InHand(Duration leaseMax) {
         this.leaseMaxNanos = TimeUnit.NANOSECONDS.convert(leaseMax);
     }
@@ -54,24 +54,24 @@ final class InHand<T> {
         record Handled<T>() implements Arrival<T> {}
     }
 
-    synchronized Arrival<T> arrived(Delivery<T> delivery, long leaseEndsNanos) {
+    synchronized Arrival<T> register(Delivery<T> delivery, long leaseEndsNanos) {
         long id = delivery.messageId();
-        Held<T> known = held.get(id);
-        if (known != null) {
-            boolean hangs = known.state == Held.State.RUNNING && System.nanoTime() - known.startedNanos > leaseMaxNanos;
-            if (isSame(known.delivery, delivery) && known.state != Held.State.WAITING && !hangs) {
-                renew(known, delivery.receipt(), leaseEndsNanos);
-                known.isFailureCounted = delivery.deliveryCount() > known.delivery.deliveryCount();
+        Held<T> existing = inFlight.get(id);
+        if (existing != null) {
+            boolean hangs = existing.state == Held.State.RUNNING && System.nanoTime() - existing.startedNanos > leaseMaxNanos;
+            if (isSame(existing.delivery, delivery) && existing.state != Held.State.WAITING && !hangs) {
+                renew(existing, delivery.receipt(), leaseEndsNanos);
+                existing.isFailureCounted = delivery.deliveryCount() > existing.delivery.deliveryCount();
                 return new Arrival.AtWork<>();
             }
-            known.state = Held.State.OVER;
+            existing.state = Held.State.OVER;
         }
-        Long publishedMillis = handled.remove(id);
+        Long publishedMillis = processedUnacked.remove(id);
         if (publishedMillis != null && publishedMillis == delivery.received().publishedMillis) {
             return new Arrival.Handled<>();
         }
         Held<T> item = new Held<>(delivery, leaseEndsNanos);
-        held.put(id, item);
+        inFlight.put(id, item);
         return new Arrival.New<>(item);
     }
 
@@ -83,16 +83,18 @@ final class InHand<T> {
     private static void renew(Held<?> item, String receipt, long leaseEndsNanos) {
         item.receipt = receipt;
         item.leaseEndsNanos = leaseEndsNanos;
-        item.lost = false;
+        item.leaseLost = false;
     }
 
-    /** Allows a handler to start as soon as it is known whether the lease is valid; false if it is not. */
-    synchronized boolean begin(Held<T> item) throws InterruptedException {
+    /**
+     * Waits until the leases are verified, and marks the message as running. Returns false if it must not be processed.
+     */
+    synchronized boolean tryStart(Held<T> item) throws InterruptedException {
         while (unverifiedLeases && !closed && item.state == Held.State.WAITING) {
             wait();
         }
-        if (unverifiedLeases || item.lost || item.state != Held.State.WAITING) {
-            forget(item);
+        if (unverifiedLeases || item.leaseLost || item.state != Held.State.WAITING) {
+            remove(item);
             return false;
         }
         item.state = Held.State.RUNNING;
@@ -101,45 +103,45 @@ final class InHand<T> {
     }
 
     /** Marks the message as processed; returns the receipt for the ack. */
-    synchronized String done(Held<T> item) {
+    synchronized String markProcessed(Held<T> item) {
         item.state = Held.State.DONE;
         return item.receipt;
     }
 
     /** Removes the message from this worker. */
-    synchronized void forget(Held<T> item) {
+    synchronized void remove(Held<T> item) {
         item.state = Held.State.OVER;
-        var _ = held.remove(item.delivery.messageId(), item);
+        var _ = inFlight.remove(item.delivery.messageId(), item);
     }
 
-    synchronized void forgetAll(Collection<Held<T>> items) {
-        items.forEach(this::forget);
+    synchronized void removeAll(Collection<Held<T>> items) {
+        items.forEach(this::remove);
     }
 
     /**
      * The ack with this receipt was refused. Returns the receipt of a later delivery for another attempt, if there is
      * one.
      */
-    synchronized Optional<String> refused(Held<T> item, String receipt) {
+    synchronized Optional<String> onAckRefused(Held<T> item, String receipt) {
         if (!item.receipt.equals(receipt)) {
             return Optional.of(item.receipt);
         }
-        handled.put(item.delivery.messageId(), item.delivery.received().publishedMillis);
-        forget(item);
+        processedUnacked.put(item.delivery.messageId(), item.delivery.received().publishedMillis);
+        remove(item);
         return Optional.empty();
     }
 
-    /** The connection is lost, so the leases may be lost too. */
+    /** Blocks further handlers after a disconnect, because the leases may have been lost. */
     synchronized void markLeasesUnverified() {
         unverifiedLeases = true;
     }
 
-    /** The subscription has ended, and with it all leases, so there is no need to check them. */
-    synchronized void allLost() {
-        for (Held<T> each : List.copyOf(held.values())) {
-            each.lost = true;
+    /** Marks all leases as lost because the subscription has ended. No verification is needed. */
+    synchronized void markAllLeasesLost() {
+        for (Held<T> each : List.copyOf(inFlight.values())) {
+            each.leaseLost = true;
             if (each.state == Held.State.WAITING) {
-                forget(each);
+                remove(each);
             }
         }
         markLeasesVerified();
@@ -147,41 +149,42 @@ final class InHand<T> {
 
     /** The messages whose leases must be checked before handlers may start again. */
     synchronized List<Held<T>> unverifiedLeases() {
-        return held.values().stream()
-                .filter(each -> !each.lost && each.state != Held.State.DONE)
+        return inFlight.values().stream()
+                .filter(each -> !each.leaseLost && each.state != Held.State.DONE)
                 .toList();
     }
 
-    /** The server has answered which leases are still valid. */
+    /** Unblocks handlers after the leases have been verified with the server. */
     synchronized void markLeasesVerified() {
         unverifiedLeases = false;
         notifyAll();
     }
 
     /**
-     * The lease of this receipt has ended. Returns whether the message is being processed and this was not known yet.
+     * Marks the lease of this receipt as lost. Returns true if its handler is running and the loss was not known
+     * before.
      */
-    synchronized boolean lost(Held<T> item, String receipt) {
-        if (!item.receipt.equals(receipt) || item.lost) {
+    synchronized boolean markLeaseLost(Held<T> item, String receipt) {
+        if (!item.receipt.equals(receipt) || item.leaseLost) {
             return false;
         }
-        item.lost = true;
+        item.leaseLost = true;
         if (item.state == Held.State.WAITING) {
-            forget(item);
+            remove(item);
         }
         return item.state == Held.State.RUNNING;
     }
 
-    synchronized void extended(Held<T> item, String receipt, long leaseEndsNanos) {
+    synchronized void onLeaseExtended(Held<T> item, String receipt, long leaseEndsNanos) {
         if (item.receipt.equals(receipt)) {
             item.leaseEndsNanos = leaseEndsNanos;
         }
     }
 
     /** The waiting messages, and those in {@code running}, whose leases are valid but end before this time. */
-    synchronized List<Held<T>> endingBefore(long nanos, Collection<Held<T>> running) {
+    synchronized List<Held<T>> leasesExpiringBefore(long nanos, Collection<Held<T>> running) {
         List<Held<T>> ending = new ArrayList<>();
-        for (Held<T> each : held.values()) {
+        for (Held<T> each : inFlight.values()) {
             if (each.state == Held.State.WAITING && isEnding(each, nanos)) {
                 ending.add(each);
             }
@@ -195,7 +198,7 @@ final class InHand<T> {
     }
 
     private static boolean isEnding(Held<?> item, long nanos) {
-        return !item.lost && item.leaseEndsNanos - nanos < 0;
+        return !item.leaseLost && item.leaseEndsNanos - nanos < 0;
     }
 
     synchronized String receipt(Held<T> item) {
@@ -206,11 +209,11 @@ final class InHand<T> {
         return item.isFailureCounted;
     }
 
-    synchronized boolean isOver(Held<T> item) {
+    synchronized boolean isFinished(Held<T> item) {
         return item.state == Held.State.OVER;
     }
 
-    /** The worker closes: handlers that wait to start are released and do not start. */
+    /** Wakes the handlers that wait for lease verification; they do not start. */
     synchronized void close() {
         closed = true;
         notifyAll();

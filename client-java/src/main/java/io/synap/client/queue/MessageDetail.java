@@ -20,12 +20,12 @@ public record MessageDetail<T>(StoredMessage message, T payload, List<Event> his
      */
     public record Event(String what, Instant at, int delivery) {}
 
-    static <T> MessageDetail<T> of(Value answer, Codec<T> codec) {
-        StoredMessage message = StoredMessage.of(answer);
+    static <T> MessageDetail<T> of(Value response, Codec<T> codec) {
+        StoredMessage message = StoredMessage.of(response);
         return new MessageDetail<>(
                 message,
-                Decoding.decode(codec, answer.get("payload").bytes(), () -> "message " + message.messageId()),
-                answer.get("history").elements().stream()
+                Decoding.decode(codec, response.get("payload").bytes(), () -> "message " + message.messageId()),
+                response.get("history").elements().stream()
                         .map(each -> new Event(each.get("event").text(), StoredMessage.time(each, "at_ms"), (int)
                                 each.get("delivery").integer()))
                         .toList());

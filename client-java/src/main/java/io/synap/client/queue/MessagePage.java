@@ -14,9 +14,9 @@ public record MessagePage(List<StoredMessage> messages, Optional<String> cursor)
         messages = List.copyOf(messages);
     }
 
-    static MessagePage of(Value answer) {
+    static MessagePage of(Value response) {
         return new MessagePage(
-                answer.get("data").elements().stream().map(StoredMessage::of).toList(),
-                answer.get("metadata").get("cursor").textIfAny());
+                response.get("data").elements().stream().map(StoredMessage::of).toList(),
+                response.get("metadata").get("cursor").textIfAny());
     }
 }

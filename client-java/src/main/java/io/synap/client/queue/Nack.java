@@ -8,11 +8,12 @@ import java.util.Objects;
 /** The options of a nack. Immutable. */
 public final class Nack {
     private static final Nack NOW = new Nack(0, "");
-    private static final long OF_QUEUE = -1;
-    private static final long NEVER_HANDLED = -2;
-    private static final Nack BACKOFF = new Nack(OF_QUEUE, "");
-    private static final Nack RELEASE = new Nack(NEVER_HANDLED, "");
+    private static final long DELAY_QUEUE_BACKOFF = -1;
+    private static final long DELAY_RELEASE = -2;
+    private static final Nack BACKOFF = new Nack(DELAY_QUEUE_BACKOFF, "");
+    private static final Nack RELEASE = new Nack(DELAY_RELEASE, "");
 
+    /** The redelivery delay, or a negative sentinel for the queue's backoff or for a release. */
     private final long delayMillis;
 
     private final String error;
@@ -48,9 +49,9 @@ public final class Nack {
     }
 
     Arguments writeTo(Arguments arguments) {
-        if (delayMillis == OF_QUEUE) {
+        if (delayMillis == DELAY_QUEUE_BACKOFF) {
             arguments.flag("backoff", true);
-        } else if (delayMillis == NEVER_HANDLED) {
+        } else if (delayMillis == DELAY_RELEASE) {
             arguments.flag("release", true);
         } else if (delayMillis > 0) {
             arguments.integer("delay_ms", delayMillis);

@@ -13,8 +13,8 @@ import java.util.Objects;
 public final class PublishOptions {
     private static final int PRIORITY_MAX = 9;
     private static final int DELIVERIES_MAX = 0xffff;
-    private static final int UNSAID = -1;
-    private static final PublishOptions NONE = new PublishOptions(UNSAID, 0, 0, 0, "", "", Map.of());
+    private static final int PRIORITY_UNSET = -1;
+    private static final PublishOptions NONE = new PublishOptions(PRIORITY_UNSET, 0, 0, 0, "", "", Map.of());
 
     private final int priority;
     private final long delayMillis;
@@ -48,7 +48,7 @@ public final class PublishOptions {
 
     /** The priority, from 0 to 9; 9 is delivered first. */
     public PublishOptions priority(int value) {
-        ClientQueueArgumentChecks.within("priority", value, 0, PRIORITY_MAX);
+        ClientQueueArgumentChecks.requireInRange("priority", value, 0, PRIORITY_MAX);
         return new PublishOptions(value, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, headers);
     }
 
@@ -60,37 +60,37 @@ public final class PublishOptions {
 
     /** The message becomes a dead letter if it is not received within this time. */
     public PublishOptions ttl(Duration value) {
-        long millis = ClientQueueArgumentChecks.positive("ttl", value);
+        long millis = ClientQueueArgumentChecks.positiveMillis("ttl", value);
         return new PublishOptions(priority, delayMillis, millis, maxDeliveries, dedupId, orderingKey, headers);
     }
 
     /** The message becomes a dead letter after this many failed deliveries. */
     public PublishOptions maxDeliveries(int value) {
-        ClientQueueArgumentChecks.within("maxDeliveries", value, 1, DELIVERIES_MAX);
+        ClientQueueArgumentChecks.requireInRange("maxDeliveries", value, 1, DELIVERIES_MAX);
         return new PublishOptions(priority, delayMillis, ttlMillis, value, dedupId, orderingKey, headers);
     }
 
     /** A second message with the same id is ignored within the queue's deduplication window. */
     public PublishOptions dedupId(String value) {
-        ClientQueueArgumentChecks.name("dedupId", value);
+        ClientQueueArgumentChecks.requireNonEmpty("dedupId", value);
         return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, value, orderingKey, headers);
     }
 
     /** Messages with the same key are delivered in order, one at a time. */
     public PublishOptions orderingKey(String value) {
-        ClientQueueArgumentChecks.name("orderingKey", value);
+        ClientQueueArgumentChecks.requireNonEmpty("orderingKey", value);
         return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, value, headers);
     }
 
     /** Adds a header. */
     public PublishOptions header(String name, String value) {
-        Map<String, String> more = new LinkedHashMap<>(headers);
-        more.put(ClientQueueArgumentChecks.name("name", name), Objects.requireNonNull(value, "value"));
-        return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, more);
+        Map<String, String> updatedHeaders = new LinkedHashMap<>(headers);
+        updatedHeaders.put(ClientQueueArgumentChecks.requireNonEmpty("name", name), Objects.requireNonNull(value, "value"));
+        return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, updatedHeaders);
     }
 
     Arguments writeTo(Arguments arguments) {
-        if (priority != UNSAID) {
+        if (priority != PRIORITY_UNSET) {
             arguments.integer("priority", priority);
         }
         if (delayMillis > 0) {

@@ -4,7 +4,7 @@ package io.synap.client.queue;
 public enum PurgeScope {
     /** Waiting messages, including delayed ones. */
     READY("ready"),
-    /** Waiting messages and those in flight. */
+    /** All messages: waiting, in flight and dead-lettered. */
     ALL("all"),
     /** Only dead letters. */
     DEAD("dead");

@@ -30,11 +30,11 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private static final Command EXTEND = Command.inSession("queue.extend");
 
     /** The maximum number of messages in one call. */
-    private static final int CALL_MAX = 1000;
+    private static final int BATCH_MESSAGES_MAX = 1000;
 
     private static final int ACK_CALLS_MAX = 4;
     private static final int FAILURE_CALLS_MAX = 64;
-    /** The server truncates it to this many bytes. */
+    /** The maximum length of an error text. The server truncates it to the same number of bytes. */
     private static final int ERROR_CHARS_MAX = 1024;
 
     /**
@@ -63,13 +63,13 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         this.queue = queue;
         this.heldMessages = heldMessages;
         this.policy = policy;
-        this.acks = new Batches<>(CALL_MAX, ACK_CALLS_MAX, OwnThreads.BACKGROUND, this::sendAcks);
+        this.acks = new Batches<>(BATCH_MESSAGES_MAX, ACK_CALLS_MAX, OwnThreads.BACKGROUND, this::sendAcks);
         this.failures =
                 new Batches<>(1, FAILURE_CALLS_MAX, OwnThreads.BACKGROUND, failed -> sendFailure(failed.getFirst()));
     }
 
     /** The end of a lease that starts now, by {@link System#nanoTime}. */
-    long endsNanos() {
+    long nextLeaseDeadlineNanos() {
         return System.nanoTime() + policy.leaseMillis * 1_000_000;
     }
 
@@ -77,15 +77,15 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     public void succeeded(List<Held<T>> items) {
         if (items.size() == 1) {
             Held<T> item = items.getFirst();
-            if (!heldMessages.isOver(item)) {
-                acks.add(new Ack<>(item, heldMessages.done(item)));
+            if (!heldMessages.isFinished(item)) {
+                acks.add(new Ack<>(item, heldMessages.markProcessed(item)));
             }
             return;
         }
         List<Ack<T>> done = new ArrayList<>(items.size());
         for (Held<T> item : items) {
-            if (!heldMessages.isOver(item)) {
-                done.add(new Ack<>(item, heldMessages.done(item)));
+            if (!heldMessages.isFinished(item)) {
+                done.add(new Ack<>(item, heldMessages.markProcessed(item)));
             }
         }
         acks.addAll(done);
@@ -96,12 +96,12 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         batch.forEach(each -> receipts.add(each.receipt));
         return call(ACK, Arguments.none(), receipts).handle((settlement, failure) -> {
             if (failure != null) {
-                boolean ended = failure instanceof SynapClientException known && known.is(ClientFault.CLIENT_CLOSED);
-                batch.forEach(each -> refused(each, failure, !ended));
+                boolean ended = failure instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED);
+                batch.forEach(each -> onAckRefused(each, failure, !ended));
             } else if (settlement.isComplete()) {
-                heldMessages.forgetAll(items(batch));
+                heldMessages.removeAll(items(batch));
             } else {
-                someRefused(batch, settlement);
+                onPartialAck(batch, settlement);
             }
             return settlement;
         });
@@ -113,24 +113,27 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         return items;
     }
 
-    private void someRefused(List<Ack<T>> batch, Settlement settlement) {
+    private void onPartialAck(List<Ack<T>> batch, Settlement settlement) {
         Map<String, SynapClientException> reasons = new HashMap<>();
         settlement.refused().forEach(each -> reasons.put(each.receipt(), each.reason()));
         for (Ack<T> each : batch) {
             SynapClientException reason = reasons.get(each.receipt);
             if (reason == null) {
-                heldMessages.forget(each.item);
+                heldMessages.remove(each.item);
             } else {
-                refused(each, reason, true);
+                onAckRefused(each, reason, true);
             }
         }
     }
 
-    /** The ack was refused because the message was delivered again, here or to another consumer, or will be. */
-    private void refused(Ack<T> ack, Throwable reason, boolean again) {
-        Optional<String> later = heldMessages.refused(ack.item, ack.receipt);
-        if (later.isPresent() && again) {
-            acks.add(new Ack<>(ack.item, later.get()));
+    /**
+     * Handles an ack that failed because the message was or will be redelivered. Retries with the later receipt, if
+     * there is one.
+     */
+    private void onAckRefused(Ack<T> ack, Throwable reason, boolean mayRetry) {
+        Optional<String> laterReceipt = heldMessages.onAckRefused(ack.item, ack.receipt);
+        if (laterReceipt.isPresent() && mayRetry) {
+            acks.add(new Ack<>(ack.item, laterReceipt.get()));
         } else {
             policy.listener.notSettled(ack.item.delivery, reason);
         }
@@ -138,51 +141,51 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
 
     /** Acknowledges a message that was delivered again after it had been processed. */
     void acknowledge(Delivery<T> delivery) {
-        Held<T> item = new Held<>(delivery, endsNanos());
+        Held<T> item = new Held<>(delivery, nextLeaseDeadlineNanos());
         acks.add(new Ack<>(item, item.receipt));
     }
 
     @Override
     public void failed(List<Held<T>> items, Throwable reason) {
-        if (reason instanceof BatchFailureException some) {
+        if (reason instanceof BatchFailureException batchFailure) {
             Set<Long> ids = new HashSet<>();
-            some.failed().forEach(each -> ids.add(each.messageId()));
+            batchFailure.failed().forEach(each -> ids.add(each.messageId()));
             List<Held<T>> failed = new ArrayList<>();
             List<Held<T>> succeeded = new ArrayList<>();
             items.forEach(each -> (ids.contains(each.delivery.messageId()) ? failed : succeeded).add(each));
             if (failed.size() == ids.size()) {
                 succeeded(succeeded);
-                allFailed(failed, reason);
+                nackOrRejectAll(failed, reason);
                 return;
             }
         }
-        allFailed(items, reason);
+        nackOrRejectAll(items, reason);
     }
 
-    private void allFailed(List<Held<T>> items, Throwable reason) {
-        List<Held<T>> left =
-                items.stream().filter(each -> !heldMessages.isOver(each)).toList();
-        if (left.isEmpty()) {
+    private void nackOrRejectAll(List<Held<T>> items, Throwable reason) {
+        List<Held<T>> inFlight =
+                items.stream().filter(each -> !heldMessages.isFinished(each)).toList();
+        if (inFlight.isEmpty()) {
             return;
         }
         String error = String.valueOf(reason.toString());
-        String cut = error.length() > ERROR_CHARS_MAX ? error.substring(0, ERROR_CHARS_MAX) : error;
-        boolean hopeless = reason instanceof PermanentFailureException
-                || (reason instanceof SynapClientException known && known.is(ClientFault.CODEC_FAILED))
+        String truncatedError = error.length() > ERROR_CHARS_MAX ? error.substring(0, ERROR_CHARS_MAX) : error;
+        boolean isPermanent = reason instanceof PermanentFailureException
+                || (reason instanceof SynapClientException clientError && clientError.is(ClientFault.CODEC_FAILED))
                 || isPermanentFailure(reason);
-        Arguments more = Arguments.none();
-        if (hopeless) {
-            failures.add(new Failure<>(left, REJECT, more.text("error", Utf8Text.wellFormed(cut))));
+        Arguments extraArguments = Arguments.none();
+        if (isPermanent) {
+            failures.add(new Failure<>(inFlight, REJECT, extraArguments.text("error", Utf8Text.wellFormed(truncatedError))));
             return;
         }
         List<Held<T>> counted = new ArrayList<>();
         List<Held<T>> uncounted = new ArrayList<>();
-        left.forEach(each -> (heldMessages.isFailureCounted(each) ? counted : uncounted).add(each));
-        // A nack would fail a delivery that no handler has received.
+        inFlight.forEach(each -> (heldMessages.isFailureCounted(each) ? counted : uncounted).add(each));
+        // Releases these messages, because a nack would count a failure for a redelivery that no handler has seen.
         unused(counted);
         if (!uncounted.isEmpty()) {
             failures.add(
-                    new Failure<>(uncounted, NACK, policy.retry.because(cut).writeTo(more)));
+                    new Failure<>(uncounted, NACK, policy.retry.because(truncatedError).writeTo(extraArguments)));
         }
     }
 
@@ -197,10 +200,10 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     }
 
     /** Rejects one message of a batch that the codec cannot decode; the others are processed. */
-    void unreadable(Held<T> item, SynapClientException reason) {
+    void rejectUndecodable(Held<T> item, SynapClientException reason) {
         policy.listener.handlerFailed(List.of(item.delivery), reason);
-        allFailed(List.of(item), reason);
-        heldMessages.forget(item);
+        nackOrRejectAll(List.of(item), reason);
+        heldMessages.remove(item);
     }
 
     private CompletionStage<?> sendFailure(Failure<T> failure) {
@@ -208,7 +211,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         failure.items.forEach(each -> receipts.add(heldMessages.receipt(each)));
         // This must happen first: the server may deliver the messages again at once, and then they must count as
         // new.
-        heldMessages.forgetAll(failure.items);
+        heldMessages.removeAll(failure.items);
         return call(failure.command, failure.more, receipts).whenComplete((settlement, refusal) -> {
             if (refusal != null) {
                 failure.items.forEach(each -> policy.listener.notSettled(each.delivery, refusal));
@@ -218,17 +221,17 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
 
     @Override
     public void unused(List<Held<T>> items) {
-        List<Held<T>> left =
-                items.stream().filter(each -> !heldMessages.isOver(each)).toList();
-        for (List<Held<T>> some : parts(left)) {
-            failures.add(new Failure<>(some, NACK, Nack.released().writeTo(Arguments.none())));
+        List<Held<T>> inFlight =
+                items.stream().filter(each -> !heldMessages.isFinished(each)).toList();
+        for (List<Held<T>> batch : splitIntoBatches(inFlight)) {
+            failures.add(new Failure<>(batch, NACK, Nack.released().writeTo(Arguments.none())));
         }
     }
 
     @Override
     public void keep(List<Held<T>> items) {
-        long soon = System.nanoTime() + policy.leaseMillis * 1_000_000 / 3 * 2;
-        var _ = extend(heldMessages.endingBefore(soon, items));
+        long renewBeforeNanos = System.nanoTime() + policy.leaseMillis * 1_000_000 / 3 * 2;
+        var _ = extend(heldMessages.leasesExpiringBefore(renewBeforeNanos, items));
     }
 
     /** Checks after a reconnect which leases are still valid. */
@@ -242,36 +245,36 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         var _ = extend(items).whenComplete((nothing, never) -> heldMessages.markLeasesVerified());
     }
 
-    /** Extends leases. Completes when all answers have arrived; never fails. */
+    /** Extends leases. Completes when all responses have arrived; never fails. */
     private CompletionStage<Void> extend(List<Held<T>> items) {
-        List<CompletableFuture<?>> answers = new ArrayList<>();
-        for (List<Held<T>> some : parts(items)) {
-            answers.add(extendSome(some).toCompletableFuture());
+        List<CompletableFuture<?>> responses = new ArrayList<>();
+        for (List<Held<T>> batch : splitIntoBatches(items)) {
+            responses.add(extendBatch(batch).toCompletableFuture());
         }
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new));
     }
 
-    private CompletionStage<?> extendSome(List<Held<T>> items) {
+    private CompletionStage<?> extendBatch(List<Held<T>> items) {
         Map<String, Held<T>> byReceipt = new HashMap<>();
         items.forEach(each -> byReceipt.put(heldMessages.receipt(each), each));
-        long ends = endsNanos();
+        long leaseDeadlineNanos = nextLeaseDeadlineNanos();
         Arguments lease = Arguments.none().integer("lease_ms", policy.leaseMillis);
         return call(EXTEND, lease, List.copyOf(byReceipt.keySet())).handle((settlement, failure) -> {
             if (failure == null) {
-                extended(byReceipt, settlement, ends);
+                onLeasesExtended(byReceipt, settlement, leaseDeadlineNanos);
             }
             return settlement;
         });
     }
 
-    private void extended(Map<String, Held<T>> byReceipt, Settlement settlement, long ends) {
+    private void onLeasesExtended(Map<String, Held<T>> byReceipt, Settlement settlement, long leaseDeadlineNanos) {
         for (Settlement.Refusal refusal : settlement.refused()) {
             Held<T> item = byReceipt.remove(refusal.receipt());
-            if (item != null && heldMessages.lost(item, refusal.receipt())) {
+            if (item != null && heldMessages.markLeaseLost(item, refusal.receipt())) {
                 policy.listener.notSettled(item.delivery, refusal.reason());
             }
         }
-        byReceipt.forEach((receipt, item) -> heldMessages.extended(item, receipt, ends));
+        byReceipt.forEach((receipt, item) -> heldMessages.onLeaseExtended(item, receipt, leaseDeadlineNanos));
     }
 
     @Override
@@ -279,15 +282,15 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         return acks.idle().thenCompose(done -> failures.idle());
     }
 
-    private CompletionStage<Settlement> call(Command command, Arguments more, List<String> receipts) {
-        Arguments arguments = Arguments.none().text("queue", queue).and(more).texts("receipts", receipts);
+    private CompletionStage<Settlement> call(Command command, Arguments extraArguments, List<String> receipts) {
+        Arguments arguments = Arguments.none().text("queue", queue).and(extraArguments).texts("receipts", receipts);
         return workerDependencies.caller().call(command, arguments, QueueResponseDecoder.SETTLEMENT);
     }
 
-    private List<List<Held<T>>> parts(List<Held<T>> items) {
+    private List<List<Held<T>>> splitIntoBatches(List<Held<T>> items) {
         List<List<Held<T>>> parts = new ArrayList<>();
-        for (int from = 0; from < items.size(); from += CALL_MAX) {
-            parts.add(items.subList(from, Math.min(items.size(), from + CALL_MAX)));
+        for (int from = 0; from < items.size(); from += BATCH_MESSAGES_MAX) {
+            parts.add(items.subList(from, Math.min(items.size(), from + BATCH_MESSAGES_MAX)));
         }
         return parts;
     }

@@ -12,16 +12,16 @@ import java.util.concurrent.CompletionStage;
  * Thread-safe.
  */
 final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
-    private static final CompletionStage<?> NOTHING = CompletableFuture.completedStage(Boolean.TRUE);
+    private static final CompletionStage<?> SKIPPED = CompletableFuture.completedStage(Boolean.TRUE);
 
     private final Handler<Delivery<T>> handler;
     private final InHand<T> heldMessages;
-    private final QueueAcknowledger<T> leases;
+    private final QueueAcknowledger<T> acknowledger;
 
-    QueueHandlerAdapter(Handler<Delivery<T>> handler, InHand<T> heldMessages, QueueAcknowledger<T> leases) {
+    QueueHandlerAdapter(Handler<Delivery<T>> handler, InHand<T> heldMessages, QueueAcknowledger<T> acknowledger) {
         this.handler = handler;
         this.heldMessages = heldMessages;
-        this.leases = leases;
+        this.acknowledger = acknowledger;
     }
 
     @Override
@@ -31,17 +31,17 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
         }
         List<Delivery<T>> ready = new ArrayList<>(items.size());
         for (Held<T> item : items) {
-            if (heldMessages.begin(item) && isReadable(item)) {
+            if (heldMessages.tryStart(item) && isReadable(item)) {
                 ready.add(item.delivery);
             }
         }
-        return ready.isEmpty() ? NOTHING : handler.handle(List.copyOf(ready));
+        return ready.isEmpty() ? SKIPPED : handler.handle(List.copyOf(ready));
     }
 
     /** A message that cannot be decoded fails as if the handler had failed. */
     private CompletionStage<?> handle(Held<T> item) throws Exception {
-        if (!heldMessages.begin(item)) {
-            return NOTHING;
+        if (!heldMessages.tryStart(item)) {
+            return SKIPPED;
         }
         var _ = item.delivery.payload();
         return handler.handle(List.of(item.delivery));
@@ -52,7 +52,7 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
             var _ = item.delivery.payload();
             return true;
         } catch (SynapClientException e) {
-            leases.unreadable(item, e);
+            acknowledger.rejectUndecodable(item, e);
             return false;
         }
     }

@@ -13,7 +13,7 @@ public record QueuePage(List<String> names, Optional<String> cursor) {
         names = List.copyOf(names);
     }
 
-    /** Those of the names that are internal queues of the server. */
+    /** Returns the names of the server's internal queues on this page. */
     public List<String> internal() {
         return names.stream().filter(name -> name.startsWith("{logs}:")).toList();
     }

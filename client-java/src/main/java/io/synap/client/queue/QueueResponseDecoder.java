@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Decodes queue responses. Stateless. */
 final class QueueResponseDecoder {
-    /** For commands that return nothing. */
+    /** The decoder for commands without a result. */
     // Null is the only value of Void.
     @SuppressWarnings("NullAway")
     static final Call.Decoder<Void> DONE = payload -> null;
@@ -24,20 +24,20 @@ final class QueueResponseDecoder {
         return payload -> payload.tree().get(name).integer();
     }
 
-    static Published published(Value answer) {
+    static Published published(Value response) {
         return new Published(
-                Long.parseLong(answer.get("message_id").text()),
-                answer.get("duplicate").flag());
+                Long.parseLong(response.get("message_id").text()),
+                response.get("duplicate").flag());
     }
 
-    private static Settlement settlement(Value answer) {
-        int done = (int) answer.get("done").integer();
-        if (answer.get("refused").integer() == 0) {
+    private static Settlement settlement(Value response) {
+        int done = (int) response.get("done").integer();
+        if (response.get("refused").integer() == 0) {
             return new Settlement(done, List.of());
         }
         return new Settlement(
                 done,
-                answer.get("results").elements().stream()
+                response.get("results").elements().stream()
                         .filter(each -> !each.get("success").flag())
                         .map(QueueResponseDecoder::refusal)
                         .toList());

@@ -53,7 +53,7 @@ public final class QueueSettings {
     }
 
     public OptionalLong maxDepth() {
-        return number(MAX_DEPTH);
+        return longSetting(MAX_DEPTH);
     }
 
     /** The maximum size of all messages in bytes, dead letters not counted; 0 for no limit. Default: 0. */
@@ -62,7 +62,7 @@ public final class QueueSettings {
     }
 
     public OptionalLong maxBytes() {
-        return number(MAX_BYTES);
+        return longSetting(MAX_BYTES);
     }
 
     /** The policy for a full queue. Default: {@link Overflow#REJECT}. */
@@ -76,29 +76,29 @@ public final class QueueSettings {
 
     /** The lease duration, after which an unacked message is redelivered. Default: 30 seconds. */
     public QueueSettings lease(Duration value) {
-        return with(LEASE, ClientQueueArgumentChecks.positive("lease", value));
+        return with(LEASE, ClientQueueArgumentChecks.positiveMillis("lease", value));
     }
 
     public Optional<Duration> lease() {
-        return time(LEASE);
+        return durationSetting(LEASE);
     }
 
     /** After this many failed deliveries a message becomes a dead letter. Default: 4. */
     public QueueSettings maxDeliveries(int value) {
-        return with(MAX_DELIVERIES, ClientQueueArgumentChecks.within("maxDeliveries", value, 1, 0xffff));
+        return with(MAX_DELIVERIES, ClientQueueArgumentChecks.requireInRange("maxDeliveries", value, 1, 0xffff));
     }
 
     public OptionalInt maxDeliveries() {
-        return small(MAX_DELIVERIES);
+        return intSetting(MAX_DELIVERIES);
     }
 
     /** The priority of messages that set none, from 0 to 9. Default: 4. */
     public QueueSettings defaultPriority(int value) {
-        return with(DEFAULT_PRIORITY, ClientQueueArgumentChecks.within("defaultPriority", value, 0, 9));
+        return with(DEFAULT_PRIORITY, ClientQueueArgumentChecks.requireInRange("defaultPriority", value, 0, 9));
     }
 
     public OptionalInt defaultPriority() {
-        return small(DEFAULT_PRIORITY);
+        return intSetting(DEFAULT_PRIORITY);
     }
 
     /** The maximum number of messages in flight per consumer; 0 for no limit. Default: 0. */
@@ -107,7 +107,7 @@ public final class QueueSettings {
     }
 
     public OptionalInt prefetch() {
-        return small(PREFETCH);
+        return intSetting(PREFETCH);
     }
 
     /** The TTL of messages that set none; zero for no limit. Default: zero. */
@@ -116,7 +116,7 @@ public final class QueueSettings {
     }
 
     public Optional<Duration> messageTtl() {
-        return time(MESSAGE_TTL);
+        return durationSetting(MESSAGE_TTL);
     }
 
     /** The deduplication window; zero disables deduplication. Default: 5 minutes. */
@@ -125,7 +125,7 @@ public final class QueueSettings {
     }
 
     public Optional<Duration> dedupWindow() {
-        return time(DEDUP_WINDOW);
+        return durationSetting(DEDUP_WINDOW);
     }
 
     /**
@@ -138,11 +138,11 @@ public final class QueueSettings {
     }
 
     public Optional<Duration> backoffMin() {
-        return time(BACKOFF_MIN);
+        return durationSetting(BACKOFF_MIN);
     }
 
     public Optional<Duration> backoffMax() {
-        return time(BACKOFF_MAX);
+        return durationSetting(BACKOFF_MAX);
     }
 
     /** Every Nth delivery takes the oldest message of the lowest priority; 0 for never. Default: 32. */
@@ -151,7 +151,7 @@ public final class QueueSettings {
     }
 
     public OptionalInt fairnessEvery() {
-        return small(FAIRNESS_EVERY);
+        return intSetting(FAIRNESS_EVERY);
     }
 
     /** The maximum number of dead letters; the oldest are removed first, and 0 keeps none. Default: 100,000. */
@@ -160,7 +160,7 @@ public final class QueueSettings {
     }
 
     public OptionalInt deadLettersMax() {
-        return small(DEAD_LETTERS_MAX);
+        return intSetting(DEAD_LETTERS_MAX);
     }
 
     /** The dead-letter retention; zero for no limit. Default: zero. */
@@ -169,7 +169,7 @@ public final class QueueSettings {
     }
 
     public Optional<Duration> deadLetterRetention() {
-        return time(DEAD_LETTER_RETENTION);
+        return durationSetting(DEAD_LETTER_RETENTION);
     }
 
     /** Whether the queue is paused and delivers no messages. */
@@ -182,22 +182,22 @@ public final class QueueSettings {
     }
 
     private QueueSettings with(String name, long value) {
-        Map<String, Long> more = new LinkedHashMap<>(numbers);
-        more.put(name, value);
-        return new QueueSettings(more, overflow, paused);
+        Map<String, Long> updated = new LinkedHashMap<>(numbers);
+        updated.put(name, value);
+        return new QueueSettings(updated, overflow, paused);
     }
 
-    private OptionalLong number(String name) {
+    private OptionalLong longSetting(String name) {
         Long value = numbers.get(name);
         return value == null ? OptionalLong.empty() : OptionalLong.of(value);
     }
 
-    private OptionalInt small(String name) {
+    private OptionalInt intSetting(String name) {
         Long value = numbers.get(name);
         return value == null ? OptionalInt.empty() : OptionalInt.of(Math.toIntExact(value));
     }
 
-    private Optional<Duration> time(String name) {
+    private Optional<Duration> durationSetting(String name) {
         return Optional.ofNullable(numbers.get(name)).map(Duration::ofMillis);
     }
 
@@ -208,20 +208,20 @@ public final class QueueSettings {
         return arguments;
     }
 
-    /** Reads the server's answer; settings that this client does not know are ignored. */
-    static QueueSettings of(Value given) {
+    /** Decodes the settings in a response. Unknown settings are ignored. */
+    static QueueSettings of(Value response) {
         Map<String, Long> numbers = new LinkedHashMap<>();
-        given.members().forEach((name, value) -> {
+        response.members().forEach((name, value) -> {
             if (value instanceof Value.Whole(long number)) {
                 numbers.put(name, number);
             }
         });
         return new QueueSettings(
                 numbers,
-                given.get(OVERFLOW).textIfAny().map(Overflow::ofText),
-                given.get(PAUSED).isNull()
+                response.get(OVERFLOW).textIfAny().map(Overflow::ofText),
+                response.get(PAUSED).isNull()
                         ? Optional.empty()
-                        : Optional.of(given.get(PAUSED).flag()));
+                        : Optional.of(response.get(PAUSED).flag()));
     }
 
     @Override

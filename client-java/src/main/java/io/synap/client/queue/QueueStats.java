@@ -58,44 +58,44 @@ public record QueueStats(
             long deadLettersDropped,
             long removed,
             long purged) {
-        private static Counts of(Value figures) {
+        private static Counts of(Value stats) {
             return new Counts(
-                    number(figures, "published"),
-                    number(figures, "deduplicated"),
-                    number(figures, "consumed"),
-                    number(figures, "acked"),
-                    number(figures, "nacked"),
-                    number(figures, "rejected"),
-                    number(figures, "leases_expired"),
-                    number(figures, "expired"),
-                    number(figures, "dead_lettered"),
-                    number(figures, "redriven"),
-                    number(figures, "dead_letters_dropped"),
-                    number(figures, "removed"),
-                    number(figures, "purged"));
+                    number(stats, "published"),
+                    number(stats, "deduplicated"),
+                    number(stats, "consumed"),
+                    number(stats, "acked"),
+                    number(stats, "nacked"),
+                    number(stats, "rejected"),
+                    number(stats, "leases_expired"),
+                    number(stats, "expired"),
+                    number(stats, "dead_lettered"),
+                    number(stats, "redriven"),
+                    number(stats, "dead_letters_dropped"),
+                    number(stats, "removed"),
+                    number(stats, "purged"));
         }
     }
 
-    static QueueStats of(Value figures) {
+    static QueueStats of(Value stats) {
         return new QueueStats(
-                number(figures, "depth"),
-                number(figures, "ready"),
-                number(figures, "delayed"),
-                number(figures, "waiting"),
-                number(figures, "in_flight"),
-                number(figures, "dead_letters"),
-                number(figures, "bytes"),
-                (int) number(figures, "consumers"),
-                Duration.ofMillis(number(figures, "oldest_ready_age_ms")),
-                figures.get("ready_by_priority").elements().stream()
+                number(stats, "depth"),
+                number(stats, "ready"),
+                number(stats, "delayed"),
+                number(stats, "waiting"),
+                number(stats, "in_flight"),
+                number(stats, "dead_letters"),
+                number(stats, "bytes"),
+                (int) number(stats, "consumers"),
+                Duration.ofMillis(number(stats, "oldest_ready_age_ms")),
+                stats.get("ready_by_priority").elements().stream()
                         .map(Value::integer)
                         .toList(),
-                Counts.of(figures),
-                RedriveState.of(figures.get("redrive")),
-                QueueSettings.of(figures.get("settings")));
+                Counts.of(stats),
+                RedriveState.of(stats.get("redrive")),
+                QueueSettings.of(stats.get("settings")));
     }
 
-    private static long number(Value figures, String name) {
-        return figures.get(name).integer();
+    private static long number(Value stats, String name) {
+        return stats.get(name).integer();
     }
 }

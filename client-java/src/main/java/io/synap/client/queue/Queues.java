@@ -91,22 +91,22 @@ public final class Queues<T> {
 
     /** Creates a queue, or changes the settings of an existing one; returns whether it was created. */
     public CompletionStage<Boolean> create(String queue, QueueSettings settings) {
-        return caller.call(CREATE, settings.writeTo(of(queue)), QueueResponseDecoder.flag("created"));
+        return caller.call(CREATE, settings.writeTo(argumentsFor(queue)), QueueResponseDecoder.flag("created"));
     }
 
     /** Creates a queue; fails with QUEUE_EXISTS if it exists. */
     public CompletionStage<Void> createNew(String queue, QueueSettings settings) {
-        return caller.call(CREATE_NEW, settings.writeTo(of(queue).flag("nx", true)), QueueResponseDecoder.DONE);
+        return caller.call(CREATE_NEW, settings.writeTo(argumentsFor(queue).flag("nx", true)), QueueResponseDecoder.DONE);
     }
 
     /** Removes a queue with all its messages; returns how many there were. */
     public CompletionStage<Long> delete(String queue) {
-        return caller.call(DELETE, of(queue), QueueResponseDecoder.number("messages"));
+        return caller.call(DELETE, argumentsFor(queue), QueueResponseDecoder.number("messages"));
     }
 
     /** As {@link #delete}, also for an internal queue of the server. */
     public CompletionStage<Long> forceDelete(String queue) {
-        return caller.call(DELETE, of(queue).flag("force", true), QueueResponseDecoder.number("messages"));
+        return caller.call(DELETE, argumentsFor(queue).flag("force", true), QueueResponseDecoder.number("messages"));
     }
 
     /** Lists the first queue names, up to the server's limit for one page. */
@@ -116,47 +116,47 @@ public final class Queues<T> {
 
     /** Lists queue names. */
     public CompletionStage<QueuePage> list(int limit, Optional<String> cursor) {
-        ClientQueueArgumentChecks.within("limit", limit, 1, Integer.MAX_VALUE);
+        ClientQueueArgumentChecks.requireInRange("limit", limit, 1, Integer.MAX_VALUE);
         Arguments arguments = Arguments.none().integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
         return caller.call(LIST, arguments, Queues::page);
     }
 
     private static QueuePage page(WireValue payload) {
-        Value answer = payload.tree();
-        List<String> names = answer.get("queues").elements().stream()
+        Value response = payload.tree();
+        List<String> names = response.get("queues").elements().stream()
                 .filter(each -> each instanceof Value.Text)
                 .map(Value::text)
                 .toList();
-        return new QueuePage(names, answer.get("cursor").textIfAny());
+        return new QueuePage(names, response.get("cursor").textIfAny());
     }
 
     /** Returns the number of messages, dead letters not counted. */
     public CompletionStage<Long> length(String queue) {
-        return caller.call(LENGTH, of(queue), QueueResponseDecoder.number("depth"));
+        return caller.call(LENGTH, argumentsFor(queue), QueueResponseDecoder.number("depth"));
     }
 
     public CompletionStage<QueueStats> stats(String queue) {
-        return caller.call(STATS, of(queue), payload -> QueueStats.of(payload.tree()));
+        return caller.call(STATS, argumentsFor(queue), payload -> QueueStats.of(payload.tree()));
     }
 
     /** Removes messages; returns how many. */
     public CompletionStage<Long> purge(String queue, PurgeScope scope) {
-        return caller.call(PURGE, of(queue).text("scope", scope.text()), QueueResponseDecoder.number("purged"));
+        return caller.call(PURGE, argumentsFor(queue).text("scope", scope.text()), QueueResponseDecoder.number("purged"));
     }
 
     /** Stops deliveries until {@link #resume}. */
     public CompletionStage<Void> pause(String queue) {
-        return caller.call(PAUSE, of(queue), QueueResponseDecoder.DONE);
+        return caller.call(PAUSE, argumentsFor(queue), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Void> resume(String queue) {
-        return caller.call(RESUME, of(queue), QueueResponseDecoder.DONE);
+        return caller.call(RESUME, argumentsFor(queue), QueueResponseDecoder.DONE);
     }
 
     /** Lists the messages that are not dead letters without receiving them, oldest first. */
     public CompletionStage<MessagePage> messages(String queue, int limit, Optional<String> cursor) {
-        Arguments arguments = of(queue).integer("limit", limit);
+        Arguments arguments = argumentsFor(queue).integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
         return caller.call(MESSAGES, arguments, payload -> MessagePage.of(payload.tree()));
     }
@@ -165,7 +165,7 @@ public final class Queues<T> {
     public CompletionStage<MessageDetail<T>> peek(String queue, long messageId) {
         return caller.call(
                 PEEK,
-                of(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOADS),
+                argumentsFor(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOAD_ENCODING),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
@@ -177,7 +177,7 @@ public final class Queues<T> {
     /** Publishes a message with options, such as a priority or a delay. */
     public CompletionStage<Published> publish(String queue, T payload, PublishOptions options) {
         return caller.call(
-                PUBLISH, message(of(queue), payload, options), each -> QueueResponseDecoder.published(each.tree()));
+                PUBLISH, message(argumentsFor(queue), payload, options), each -> QueueResponseDecoder.published(each.tree()));
     }
 
     /** Publishes several messages, all or none. */
@@ -190,14 +190,14 @@ public final class Queues<T> {
             String queue, Collection<? extends T> payloads, PublishOptions options) {
         List<Arguments> messages = new ArrayList<>(payloads.size());
         payloads.forEach(payload -> messages.add(message(Arguments.none(), payload, options)));
-        return publishMessages(of(queue), messages);
+        return publishMessages(argumentsFor(queue), messages);
     }
 
     /** Publishes several messages, each with its options, all or none. */
     public CompletionStage<List<Published>> publishEach(String queue, Collection<Outgoing<T>> outgoing) {
         List<Arguments> messages = new ArrayList<>(outgoing.size());
         outgoing.forEach(each -> messages.add(message(Arguments.none(), each.payload(), each.options())));
-        return publishMessages(of(queue), messages);
+        return publishMessages(argumentsFor(queue), messages);
     }
 
     private CompletionStage<List<Published>> publishMessages(Arguments queue, List<Arguments> messages) {
@@ -225,11 +225,11 @@ public final class Queues<T> {
     public CompletionStage<Optional<Delivery<T>>> receive(String queue, Duration wait) {
         return caller.take(
                 RECEIVE,
-                ReceiveOptions.none().waitUpTo(wait).writeTo(of(queue)),
+                ReceiveOptions.none().waitUpTo(wait).writeTo(argumentsFor(queue)),
                 wait,
                 payload -> deliveries(queue, payload.tree().get("messages")).stream()
                         .findFirst(),
-                late -> release(late.stream().toList()));
+                lateDeliveries -> release(lateDeliveries.stream().toList()));
     }
 
     /**
@@ -243,30 +243,30 @@ public final class Queues<T> {
     public CompletionStage<List<Delivery<T>>> receive(String queue, ReceiveOptions options) {
         return caller.take(
                 RECEIVE,
-                options.writeTo(of(queue)),
+                options.writeTo(argumentsFor(queue)),
                 options.waitUpTo(),
                 payload -> deliveries(queue, payload.tree().get("messages")),
                 this::release);
     }
 
-    private CompletionStage<?> release(List<Delivery<T>> late) {
-        return late.isEmpty() ? Caller.NOTHING_TAKEN : nackAll(late, Nack.released());
+    private CompletionStage<?> release(List<Delivery<T>> lateDeliveries) {
+        return lateDeliveries.isEmpty() ? Caller.NOTHING_TAKEN : nackAll(lateDeliveries, Nack.released());
     }
 
     private List<Delivery<T>> deliveries(String queue, Value messages) {
-        return ReceivedMessage.all(messages).stream()
+        return ReceivedMessage.decodeAll(messages).stream()
                 .map(each -> new Delivery<>(queue, each, codec))
                 .toList();
     }
 
     /** Acknowledges a message: it is processed and is removed from the queue. */
     public CompletionStage<Void> ack(Delivery<T> delivery) {
-        return caller.call(ACK, of(delivery), QueueResponseDecoder.DONE);
+        return caller.call(ACK, argumentsFor(delivery), QueueResponseDecoder.DONE);
     }
 
     /** Acknowledges several messages of one queue. */
     public CompletionStage<Settlement> ackAll(Collection<Delivery<T>> deliveries) {
-        return caller.call(ACK, of(deliveries), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(ACK, argumentsFor(deliveries), QueueResponseDecoder.SETTLEMENT);
     }
 
     /**
@@ -274,52 +274,52 @@ public final class Queues<T> {
      * delivery.
      */
     public CompletionStage<Settlement> ackAll(String queue, Collection<String> receipts) {
-        return caller.call(ACK, of(queue, receipts), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(ACK, argumentsFor(queue, receipts), QueueResponseDecoder.SETTLEMENT);
     }
 
-    /** Gives a message back, to be delivered again at once, after a delay, or after the queue's backoff. */
-    public CompletionStage<Void> nack(Delivery<T> delivery, Nack how) {
-        return caller.call(NACK, how.writeTo(of(delivery)), QueueResponseDecoder.DONE);
+    /** Requeues a message for redelivery: immediately, after a delay, or after the queue's backoff. */
+    public CompletionStage<Void> nack(Delivery<T> delivery, Nack nackOptions) {
+        return caller.call(NACK, nackOptions.writeTo(argumentsFor(delivery)), QueueResponseDecoder.DONE);
     }
 
-    public CompletionStage<Settlement> nackAll(Collection<Delivery<T>> deliveries, Nack how) {
-        return caller.call(NACK, how.writeTo(of(deliveries)), QueueResponseDecoder.SETTLEMENT);
+    public CompletionStage<Settlement> nackAll(Collection<Delivery<T>> deliveries, Nack nackOptions) {
+        return caller.call(NACK, nackOptions.writeTo(argumentsFor(deliveries)), QueueResponseDecoder.SETTLEMENT);
     }
 
-    public CompletionStage<Settlement> nackAll(String queue, Collection<String> receipts, Nack how) {
-        return caller.call(NACK, how.writeTo(of(queue, receipts)), QueueResponseDecoder.SETTLEMENT);
+    public CompletionStage<Settlement> nackAll(String queue, Collection<String> receipts, Nack nackOptions) {
+        return caller.call(NACK, nackOptions.writeTo(argumentsFor(queue, receipts)), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Makes a message a dead letter with this error. */
     public CompletionStage<Void> reject(Delivery<T> delivery, String error) {
-        return caller.call(REJECT, of(delivery).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.DONE);
+        return caller.call(REJECT, argumentsFor(delivery).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> rejectAll(Collection<Delivery<T>> deliveries, String error) {
         return caller.call(
-                REJECT, of(deliveries).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.SETTLEMENT);
+                REJECT, argumentsFor(deliveries).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> rejectAll(String queue, Collection<String> receipts, String error) {
         return caller.call(
-                REJECT, of(queue, receipts).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.SETTLEMENT);
+                REJECT, argumentsFor(queue, receipts).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(Delivery<T> delivery, Duration lease) {
-        return caller.call(EXTEND, lease(of(delivery), lease), QueueResponseDecoder.DONE);
+        return caller.call(EXTEND, lease(argumentsFor(delivery), lease), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> extendAll(Collection<Delivery<T>> deliveries, Duration lease) {
-        return caller.call(EXTEND, lease(of(deliveries), lease), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(EXTEND, lease(argumentsFor(deliveries), lease), QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> extendAll(String queue, Collection<String> receipts, Duration lease) {
-        return caller.call(EXTEND, lease(of(queue, receipts), lease), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(EXTEND, lease(argumentsFor(queue, receipts), lease), QueueResponseDecoder.SETTLEMENT);
     }
 
     private static Arguments lease(Arguments arguments, Duration lease) {
-        return arguments.integer("lease_ms", ClientQueueArgumentChecks.positive("lease", lease));
+        return arguments.integer("lease_ms", ClientQueueArgumentChecks.positiveMillis("lease", lease));
     }
 
     /** Consumes messages continuously; at most 100 of them are unsettled. */
@@ -341,7 +341,7 @@ public final class Queues<T> {
                 caller.transport(),
                 executor,
                 SUBSCRIBE,
-                options.writeTo(of(queue), 1),
+                options.writeTo(argumentsFor(queue), 1),
                 options.prefetch(),
                 new MessageReader<>(queue, codec));
     }
@@ -363,25 +363,25 @@ public final class Queues<T> {
     /** Returns a builder for a worker that processes the messages of a queue. */
     public WorkerSetup<T> worker(String queue) {
         return WorkerSetup.of(
-                new QueueWorkerDependencies(caller, executor), ClientQueueArgumentChecks.name("queue", queue), codec);
+                new QueueWorkerDependencies(caller, executor), ClientQueueArgumentChecks.requireNonEmpty("queue", queue), codec);
     }
 
-    private static Arguments of(String queue) {
-        return Arguments.none().text("queue", ClientQueueArgumentChecks.name("queue", queue));
+    private static Arguments argumentsFor(String queue) {
+        return Arguments.none().text("queue", ClientQueueArgumentChecks.requireNonEmpty("queue", queue));
     }
 
-    private static Arguments of(Delivery<?> delivery) {
-        return of(delivery.queue()).text("receipt", delivery.receipt());
+    private static Arguments argumentsFor(Delivery<?> delivery) {
+        return argumentsFor(delivery.queue()).text("receipt", delivery.receipt());
     }
 
-    private static Arguments of(String queue, Collection<String> receipts) {
+    private static Arguments argumentsFor(String queue, Collection<String> receipts) {
         if (receipts.isEmpty()) {
             throw new IllegalArgumentException("the list of receipts is empty");
         }
-        return of(queue).texts("receipts", receipts);
+        return argumentsFor(queue).texts("receipts", receipts);
     }
 
-    private static Arguments of(Collection<? extends Delivery<?>> deliveries) {
+    private static Arguments argumentsFor(Collection<? extends Delivery<?>> deliveries) {
         List<String> receipts = new ArrayList<>(deliveries.size());
         String queue = "";
         for (Delivery<?> each : deliveries) {
@@ -395,6 +395,6 @@ public final class Queues<T> {
         if (receipts.isEmpty()) {
             throw new IllegalArgumentException("the list of deliveries is empty");
         }
-        return of(queue, receipts);
+        return argumentsFor(queue, receipts);
     }
 }

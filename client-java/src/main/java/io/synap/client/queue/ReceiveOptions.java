@@ -32,24 +32,24 @@ public final class ReceiveOptions {
 
     /** The maximum number of messages. */
     public ReceiveOptions max(int messages) {
-        ClientQueueArgumentChecks.within("max", messages, 1, BATCH_MAX);
+        ClientQueueArgumentChecks.requireInRange("max", messages, 1, BATCH_MAX);
         return new ReceiveOptions(messages, wait, leaseMillis, consumer, noAck);
     }
 
     /** The long-poll timeout for an empty queue. It is added to the client's deadline. */
-    public ReceiveOptions waitUpTo(Duration most) {
-        ClientQueueArgumentChecks.notNegative("wait", most);
-        return new ReceiveOptions(max, most, leaseMillis, consumer, noAck);
+    public ReceiveOptions waitUpTo(Duration timeout) {
+        ClientQueueArgumentChecks.notNegative("wait", timeout);
+        return new ReceiveOptions(max, timeout, leaseMillis, consumer, noAck);
     }
 
     /** The duration of the lease on each message. */
     public ReceiveOptions lease(Duration value) {
-        return new ReceiveOptions(max, wait, ClientQueueArgumentChecks.positive("lease", value), consumer, noAck);
+        return new ReceiveOptions(max, wait, ClientQueueArgumentChecks.positiveMillis("lease", value), consumer, noAck);
     }
 
     /** The consumer's name, shown by the queue for messages in flight. */
     public ReceiveOptions consumer(String name) {
-        return new ReceiveOptions(max, wait, leaseMillis, ClientQueueArgumentChecks.name("consumer", name), noAck);
+        return new ReceiveOptions(max, wait, leaseMillis, ClientQueueArgumentChecks.requireNonEmpty("consumer", name), noAck);
     }
 
     /** Messages are removed when they are delivered, without an acknowledgement: each is delivered at most once. */
@@ -62,7 +62,7 @@ public final class ReceiveOptions {
     }
 
     Arguments writeTo(Arguments arguments) {
-        arguments.integer("max", max).text("type", ReceivedMessage.PAYLOADS);
+        arguments.integer("max", max).text("type", ReceivedMessage.PAYLOAD_ENCODING);
         if (!wait.isZero()) {
             arguments.integer("wait_ms", wait.toMillis());
         }

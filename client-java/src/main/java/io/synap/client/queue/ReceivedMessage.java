@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The server's description of a delivered message. Immutable; the payload's array must not be modified. */
 final class ReceivedMessage {
     /** Requests payloads as bytes; the protobuf format sends them without base64. */
-    static final String PAYLOADS = "base64";
+    static final String PAYLOAD_ENCODING = "base64";
 
     final long messageId;
     final String receipt;
@@ -22,7 +22,7 @@ final class ReceivedMessage {
     final int maxDeliveries;
     final long publishedMillis;
     final long leaseDeadlineMillis;
-    /** 0 if the message does not expire. */
+    /** The expiry time in epoch milliseconds; 0 if the message does not expire. */
     final long expiresMillis;
 
     final @Nullable String orderingKey;
@@ -48,7 +48,7 @@ final class ReceivedMessage {
         return new ReceivedMessage(members);
     }
 
-    static List<ReceivedMessage> all(Value list) {
+    static List<ReceivedMessage> decodeAll(Value list) {
         List<Value> elements = list.elements();
         List<ReceivedMessage> all = new ArrayList<>(elements.size());
         for (Value each : elements) {

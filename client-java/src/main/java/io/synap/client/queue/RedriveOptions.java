@@ -29,7 +29,7 @@ public final class RedriveOptions {
 
     public RedriveOptions ratePerSecond(int letters) {
         return new RedriveOptions(
-                limit, ClientQueueArgumentChecks.within("ratePerSecond", letters, 1, Integer.MAX_VALUE));
+                limit, ClientQueueArgumentChecks.requireInRange("ratePerSecond", letters, 1, Integer.MAX_VALUE));
     }
 
     Arguments writeTo(Arguments arguments) {

@@ -3,12 +3,12 @@ package io.synap.client.queue;
 import io.synap.client.wire.Value;
 
 /**
- * The progress of publishing dead letters again. Immutable.
+ * The progress of a dead-letter redrive. Immutable.
  *
- * @param active whether the redrive is still in progress
- * @param halted whether it stopped because half of the published messages became dead letters again
- * @param redriven how many messages it has published
- * @param diedAgain how many of these became dead letters again
+ * @param active whether the redrive is in progress
+ * @param halted whether it stopped because half of the redriven messages were dead-lettered again
+ * @param redriven the number of messages redriven so far
+ * @param diedAgain the number of redriven messages that were dead-lettered again
  */
 public record RedriveState(boolean active, boolean halted, long redriven, long diedAgain) {
     static RedriveState of(Value state) {

@@ -49,33 +49,33 @@ public record StoredMessage(
      */
     public record Death(DeathReason reason, long deaths, Instant first, Instant last) {}
 
-    static StoredMessage of(Value listed) {
+    static StoredMessage of(Value fields) {
         return new StoredMessage(
-                Long.parseLong(listed.get("message_id").text()),
-                State.valueOf(listed.get("state").text().toUpperCase(Locale.ROOT)),
-                (int) listed.get("priority").integer(),
-                listed.get("payload_length").integer(),
-                (int) listed.get("delivery_count").integer(),
-                listed.get("deliveries_total").integer(),
-                time(listed, "published_ms"),
-                listed.get("expires_at_ms").isNull() ? Optional.empty() : Optional.of(time(listed, "expires_at_ms")),
-                listed.get("ordering_key").textIfAny(),
-                ReceivedMessage.texts(listed.get("headers")),
-                listed.get("error").textIfAny(),
-                listed.get("reason").textIfAny().map(reason -> death(reason, listed)));
+                Long.parseLong(fields.get("message_id").text()),
+                State.valueOf(fields.get("state").text().toUpperCase(Locale.ROOT)),
+                (int) fields.get("priority").integer(),
+                fields.get("payload_length").integer(),
+                (int) fields.get("delivery_count").integer(),
+                fields.get("deliveries_total").integer(),
+                time(fields, "published_ms"),
+                fields.get("expires_at_ms").isNull() ? Optional.empty() : Optional.of(time(fields, "expires_at_ms")),
+                fields.get("ordering_key").textIfAny(),
+                ReceivedMessage.texts(fields.get("headers")),
+                fields.get("error").textIfAny(),
+                fields.get("reason").textIfAny().map(reason -> death(reason, fields)));
     }
 
-    private static Death death(String reason, Value listed) {
-        DeathReason known = DeathReason.ofText(reason);
-        if (known == null) {
+    private static Death death(String reason, Value fields) {
+        DeathReason deathReason = DeathReason.ofText(reason);
+        if (deathReason == null) {
             throw SynapClientException.of(
                     ClientFault.PROTOCOL_BROKEN, "a dead letter has the unknown reason '" + reason + "'", null);
         }
         return new Death(
-                known, listed.get("deaths").integer(), time(listed, "first_died_ms"), time(listed, "last_died_ms"));
+                deathReason, fields.get("deaths").integer(), time(fields, "first_died_ms"), time(fields, "last_died_ms"));
     }
 
-    static Instant time(Value of, String name) {
-        return Instant.ofEpochMilli(of.get(name).integer());
+    static Instant time(Value fields, String name) {
+        return Instant.ofEpochMilli(fields.get(name).integer());
     }
 }

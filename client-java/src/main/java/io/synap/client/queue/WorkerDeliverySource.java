@@ -32,7 +32,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     private final Codec<T> codec;
     private final ConsumeOptions options;
     private final InHand<T> heldMessages;
-    private final QueueAcknowledger<T> leases;
+    private final QueueAcknowledger<T> acknowledger;
 
     WorkerDeliverySource(
             QueueWorkerDependencies workerDependencies,
@@ -40,13 +40,13 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             Codec<T> codec,
             ConsumeOptions options,
             InHand<T> heldMessages,
-            QueueAcknowledger<T> leases) {
+            QueueAcknowledger<T> acknowledger) {
         this.workerDependencies = workerDependencies;
         this.queue = queue;
         this.codec = codec;
         this.options = options;
         this.heldMessages = heldMessages;
-        this.leases = leases;
+        this.acknowledger = acknowledger;
     }
 
     @Override
@@ -69,12 +69,12 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         private final ArrayDeque<Held<T>> beyondDemand = new ArrayDeque<>();
         private @Nullable Feed feed;
         private boolean connected;
-        private boolean over;
+        private boolean terminated;
         private long demand;
         /** The demand was revoked, so messages that still arrive are released. */
         private boolean revoked;
         /** The server's remaining credit, in messages. */
-        private long allowed;
+        private long serverCredit;
 
         Stream(Flow.Subscriber<? super Held<T>> subscriber) {
             this.subscriber = subscriber;
@@ -83,27 +83,27 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         void open() {
             Feed opened =
                     workerDependencies.caller().transport().open(new Feed.Request(SUBSCRIBE, arguments(), options.prefetch()), this);
-            boolean unwanted;
+            boolean shouldClose;
             synchronized (this) {
                 feed = opened;
-                unwanted = over;
+                shouldClose = terminated;
             }
-            if (unwanted) {
+            if (shouldClose) {
                 var _ = opened.close();
             } else {
-                giveCredit();
+                grantCredit();
             }
         }
 
         /**
-         * The same credit as at the start, even if no more messages may be requested: the server probably delivers the
-         * messages again that the worker still holds, and they replace the waiting ones.
+         * Grants the initial credit again, even without demand, because the server will probably redeliver the messages
+         * that the worker still holds. Those replace the waiting copies.
          */
         @Override
-        public synchronized int credit(int usual) {
-            beyondDemand.removeIf(heldMessages::isOver);
-            allowed = revoked ? 0 : Math.max(0, usual - beyondDemand.size());
-            return (int) allowed;
+        public synchronized int credit(int initialCredit) {
+            beyondDemand.removeIf(heldMessages::isFinished);
+            serverCredit = revoked ? 0 : Math.max(0, initialCredit - beyondDemand.size());
+            return (int) serverCredit;
         }
 
         @Override
@@ -112,53 +112,53 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             synchronized (this) {
                 demand += count;
                 revoked = false;
-                items = due();
+                items = takeDeliverable();
             }
             items.forEach(subscriber::onNext);
-            giveCredit();
+            grantCredit();
         }
 
         @Override
         public void revokeDemand() {
             Feed open;
-            List<Held<T>> rest;
+            List<Held<T>> undelivered;
             synchronized (this) {
                 revoked = true;
                 demand = 0;
-                allowed = 0;
+                serverCredit = 0;
                 open = feed;
-                rest = List.copyOf(beyondDemand);
+                undelivered = List.copyOf(beyondDemand);
                 beyondDemand.clear();
             }
             if (open != null) {
                 open.revokeCredit();
             }
-            leases.unused(rest);
+            acknowledger.unused(undelivered);
         }
 
-        private void giveCredit() {
+        private void grantCredit() {
             Feed open;
-            long more;
+            long additionalCredit;
             synchronized (this) {
                 open = feed;
-                more = demand - allowed - beyondDemand.size();
-                if (over || open == null || !connected || more <= 0) {
+                additionalCredit = demand - serverCredit - beyondDemand.size();
+                if (terminated || open == null || !connected || additionalCredit <= 0) {
                     return;
                 }
-                allowed += more;
+                serverCredit += additionalCredit;
             }
-            open.credit(more);
+            open.credit(additionalCredit);
         }
 
-        /** The waiting messages that may be emitted. */
-        private List<Held<T>> due() {
+        /** Removes and returns the buffered messages that the current demand allows. */
+        private List<Held<T>> takeDeliverable() {
             if (beyondDemand.isEmpty() || demand == 0) {
                 return List.of();
             }
             List<Held<T>> items = new ArrayList<>();
             while (demand > 0 && !beyondDemand.isEmpty()) {
                 Held<T> item = beyondDemand.remove();
-                if (!heldMessages.isOver(item)) {
+                if (!heldMessages.isFinished(item)) {
                     items.add(item);
                     demand--;
                 }
@@ -176,8 +176,8 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             synchronized (this) {
                 connected = true;
             }
-            leases.verifyLeases();
-            giveCredit();
+            acknowledger.verifyLeases();
+            grantCredit();
         }
 
         @Override
@@ -192,9 +192,9 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         public void event(WireEvent event) {
             try {
                 switch (event.type()) {
-                    case "messages" -> arrived(ReceivedMessage.all(event.get("messages")));
-                    case "message" -> arrived(List.of(ReceivedMessage.of(event.members())));
-                    default -> arrived(List.of());
+                    case "messages" -> onMessages(ReceivedMessage.decodeAll(event.get("messages")));
+                    case "message" -> onMessages(List.of(ReceivedMessage.of(event.members())));
+                    default -> onMessages(List.of());
                 }
             } catch (BadFrameException | NumberFormatException e) {
                 SynapClientException broken = SynapClientException.of(
@@ -205,36 +205,36 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             }
         }
 
-        private void arrived(List<ReceivedMessage> messages) {
+        private void onMessages(List<ReceivedMessage> messages) {
             List<Held<T>> items = new ArrayList<>(messages.size());
             for (ReceivedMessage each : messages) {
                 Delivery<T> delivery = new Delivery<>(queue, each, codec);
-                switch (heldMessages.arrived(delivery, leases.endsNanos())) {
+                switch (heldMessages.register(delivery, acknowledger.nextLeaseDeadlineNanos())) {
                     case InHand.Arrival.New<T>(Held<T> item) -> items.add(item);
                     case InHand.Arrival.AtWork<T> _ -> {}
-                    case InHand.Arrival.Handled<T> _ -> leases.acknowledge(delivery);
+                    case InHand.Arrival.Handled<T> _ -> acknowledger.acknowledge(delivery);
                 }
             }
-            boolean unwanted;
+            boolean shouldRelease;
             synchronized (this) {
-                unwanted = revoked;
-                if (!unwanted) {
-                    allowed -= messages.size();
+                shouldRelease = revoked;
+                if (!shouldRelease) {
+                    serverCredit -= messages.size();
                     beyondDemand.addAll(items);
-                    items = due();
+                    items = takeDeliverable();
                 }
             }
-            if (unwanted) {
-                leases.unused(items);
+            if (shouldRelease) {
+                acknowledger.unused(items);
                 return;
             }
             items.forEach(subscriber::onNext);
-            giveCredit();
+            grantCredit();
         }
 
         @Override
         public void ended(Optional<SynapClientException> reason) {
-            heldMessages.allLost();
+            heldMessages.markAllLeasesLost();
             if (end()) {
                 reason.ifPresentOrElse(subscriber::onError, subscriber::onComplete);
             }
@@ -243,17 +243,17 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         /** Ends the subscription; returns whether it was still open. */
         private boolean end() {
             Feed open;
-            List<Held<T>> rest;
+            List<Held<T>> undelivered;
             synchronized (this) {
-                if (over) {
+                if (terminated) {
                     return false;
                 }
-                over = true;
+                terminated = true;
                 open = feed;
-                rest = List.copyOf(beyondDemand);
+                undelivered = List.copyOf(beyondDemand);
                 beyondDemand.clear();
             }
-            heldMessages.forgetAll(rest);
+            heldMessages.removeAll(undelivered);
             if (open != null) {
                 var _ = open.close();
             }

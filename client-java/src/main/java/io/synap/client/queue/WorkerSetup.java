@@ -36,16 +36,16 @@ import java.util.function.Predicate;
  */
 public final class WorkerSetup<T> {
     private static final int CONCURRENCY_MAX = 10_000;
-    private static final int AHEAD_MIN = 32;
-    private static final int AHEAD_PER_HANDLER = 4;
-    private static final int BEATS_PER_LEASE = 4;
-    private static final int BATCHES_AHEAD = 2;
+    private static final int PREFETCH_MIN = 32;
+    private static final int PREFETCH_PER_HANDLER = 4;
+    private static final int HEARTBEATS_PER_LEASE = 4;
+    private static final int PREFETCH_BATCHES = 2;
 
     private final QueueWorkerDependencies workerDependencies;
     private final String queue;
     private final Codec<T> codec;
     private int concurrency = 1;
-    /** 0 for a value that depends on the concurrency. */
+    /** The configured prefetch count; 0 derives it from the concurrency. */
     private int prefetch;
 
     private Duration lease = Duration.ofSeconds(30);
@@ -53,7 +53,7 @@ public final class WorkerSetup<T> {
     private Duration grace = Duration.ofSeconds(30);
     private String consumer = "";
     private Nack retry = Nack.withBackoff();
-    private Predicate<Throwable> hopeless = reason -> false;
+    private Predicate<Throwable> isPermanentFailure = reason -> false;
     private WorkerListener listener = WorkerListener.logging();
 
     private WorkerSetup(QueueWorkerDependencies workerDependencies, String queue, Codec<T> codec) {
@@ -68,7 +68,7 @@ public final class WorkerSetup<T> {
 
     /** The number of concurrent handlers, each on a thread of the client's executor. Default: 1. */
     public WorkerSetup<T> concurrency(int handlers) {
-        concurrency = ClientQueueArgumentChecks.within("concurrency", handlers, 1, CONCURRENCY_MAX);
+        concurrency = ClientQueueArgumentChecks.requireInRange("concurrency", handlers, 1, CONCURRENCY_MAX);
         return this;
     }
 
@@ -78,7 +78,7 @@ public final class WorkerSetup<T> {
      * Default: four per handler, at least 32.
      */
     public WorkerSetup<T> prefetch(int messages) {
-        prefetch = ClientQueueArgumentChecks.within("prefetch", messages, 1, ConsumeOptions.PREFETCH_MAX);
+        prefetch = ClientQueueArgumentChecks.requireInRange("prefetch", messages, 1, ConsumeOptions.PREFETCH_MAX);
         return this;
     }
 
@@ -88,27 +88,27 @@ public final class WorkerSetup<T> {
      * Default: 30 seconds.
      */
     public WorkerSetup<T> lease(Duration value) {
-        lease = Duration.ofMillis(ClientQueueArgumentChecks.positive("lease", value));
+        lease = Duration.ofMillis(ClientQueueArgumentChecks.positiveMillis("lease", value));
         return this;
     }
 
     /** After this time in a handler the lease of a message is no longer extended. Default: 1 hour. */
     public WorkerSetup<T> leaseMax(Duration value) {
-        var _ = ClientQueueArgumentChecks.positive("leaseMax", value);
+        var _ = ClientQueueArgumentChecks.positiveMillis("leaseMax", value);
         leaseMax = value;
         return this;
     }
 
     /** The grace period of {@link Worker#close}. Default: 30 seconds. */
-    public WorkerSetup<T> grace(Duration most) {
-        var _ = ClientQueueArgumentChecks.notNegative("grace", most);
-        grace = most;
+    public WorkerSetup<T> grace(Duration period) {
+        var _ = ClientQueueArgumentChecks.notNegative("grace", period);
+        grace = period;
         return this;
     }
 
     /** The consumer's name, shown by the queue for messages in flight. */
     public WorkerSetup<T> consumer(String name) {
-        consumer = ClientQueueArgumentChecks.name("consumer", name);
+        consumer = ClientQueueArgumentChecks.requireNonEmpty("consumer", name);
         return this;
     }
 
@@ -120,11 +120,11 @@ public final class WorkerSetup<T> {
 
     /** Which exceptions make a message a dead letter at once, in addition to {@link PermanentFailureException}. */
     public WorkerSetup<T> rejectIf(Predicate<Throwable> failure) {
-        hopeless = Objects.requireNonNull(failure, "failure");
+        isPermanentFailure = Objects.requireNonNull(failure, "failure");
         return this;
     }
 
-    /** Is notified of failures. Default: a listener that writes them to the log. */
+    /** Sets the listener that is notified of failures. The default listener logs them. */
     public WorkerSetup<T> listener(WorkerListener other) {
         listener = GuardedListener.of(Objects.requireNonNull(other, "other"));
         return this;
@@ -143,15 +143,15 @@ public final class WorkerSetup<T> {
     }
 
     /**
-     * Starts a worker whose handler receives several messages at once. If it throws an exception, all of them are given
-     * back; a {@link BatchFailureException} tells which ones failed.
+     * Starts a worker whose handler receives batches. If it throws an exception, the whole batch is nacked, unless a
+     * {@link BatchFailureException} names the failed messages.
      *
      * @param max the maximum number of messages in a batch
      * @param wait how long an incomplete batch waits for more messages
      */
     public Worker handleBatch(int max, Duration wait, Handler.OfMany<Delivery<T>> handler) {
         Objects.requireNonNull(handler, "handler");
-        ClientQueueArgumentChecks.within("max", max, 1, ConsumeOptions.PREFETCH_MAX);
+        ClientQueueArgumentChecks.requireInRange("max", max, 1, ConsumeOptions.PREFETCH_MAX);
         var _ = ClientQueueArgumentChecks.notNegative("wait", wait);
         if (prefetch > 0 && prefetch < max) {
             throw new IllegalArgumentException("a prefetch of " + prefetch + " never gives batches of " + max);
@@ -160,38 +160,38 @@ public final class WorkerSetup<T> {
     }
 
     private Worker start(Handler<Delivery<T>> handler, int batchMax, Duration batchWait) {
-        int ahead = prefetch > 0 ? prefetch : suggestedAhead(batchMax);
-        ConsumeOptions wanted = ConsumeOptions.none().prefetch(ahead).lease(lease);
+        int effectivePrefetch = prefetch > 0 ? prefetch : defaultPrefetch(batchMax);
+        ConsumeOptions consumeOptions = ConsumeOptions.none().prefetch(effectivePrefetch).lease(lease);
         InHand<T> heldMessages = new InHand<>(leaseMax);
-        QueueAcknowledger<T> leases = new QueueAcknowledger<>(
-                workerDependencies, queue, heldMessages, new QueueAcknowledger.Policy(lease.toMillis(), retry, hopeless, listener));
+        QueueAcknowledger<T> acknowledger = new QueueAcknowledger<>(
+                workerDependencies, queue, heldMessages, new QueueAcknowledger.Policy(lease.toMillis(), retry, isPermanentFailure, listener));
         WorkOptions options = WorkOptions.of(concurrency)
                 .withBatches(batchMax, batchWait)
-                .withAhead(ahead)
+                .withAhead(effectivePrefetch)
                 .withGrace(grace)
-                .withBeat(lease.dividedBy(BEATS_PER_LEASE), leaseMax);
+                .withBeat(lease.dividedBy(HEARTBEATS_PER_LEASE), leaseMax);
         Handler<Delivery<T>> observed = ObservedHandler.of(workerDependencies.caller(), queue, Delivery::headers, handler);
         Worker work = Work.start(
                 new WorkerDeliverySource<>(
                         workerDependencies,
                         queue,
                         codec,
-                        consumer.isEmpty() ? wanted : wanted.consumer(consumer),
+                        consumer.isEmpty() ? consumeOptions : consumeOptions.consumer(consumer),
                         heldMessages,
-                        leases),
-                new QueueHandlerAdapter<>(observed, heldMessages, leases),
-                leases,
+                        acknowledger),
+                new QueueHandlerAdapter<>(observed, heldMessages, acknowledger),
+                acknowledger,
                 options,
                 workerDependencies.executor(),
                 listener);
         return new QueueWorker(work, heldMessages);
     }
 
-    private int suggestedAhead(int batchMax) {
-        long handlers = (long) AHEAD_PER_HANDLER * concurrency;
-        long batches = (long) BATCHES_AHEAD * batchMax * concurrency;
+    private int defaultPrefetch(int batchMax) {
+        long handlers = (long) PREFETCH_PER_HANDLER * concurrency;
+        long batches = (long) PREFETCH_BATCHES * batchMax * concurrency;
         return (int) Math.min(
                 ConsumeOptions.PREFETCH_MAX,
-                Math.max(AHEAD_MIN, batchMax == 1 ? handlers : Math.max(batches, batchMax)));
+                Math.max(PREFETCH_MIN, batchMax == 1 ? handlers : Math.max(batches, batchMax)));
     }
 }

@@ -68,8 +68,8 @@ public final class BlockingGroups {
     }
 
     /** See {@link Groups#commit}. */
-    public void commit(Assignment as, Map<Integer, Long> nextOffsets) {
-        Caller.await(groups.commit(as, nextOffsets));
+    public void commit(Assignment assignment, Map<Integer, Long> nextOffsets) {
+        Caller.await(groups.commit(assignment, nextOffsets));
     }
 
     /** See {@link Groups#offsets}. */

@@ -101,8 +101,8 @@ public final class BlockingRooms<T> {
     }
 
     /** See {@link Rooms#publishAll}. */
-    public List<PublishedEvent> publishAll(String room, List<NewEvent<T>> all) {
-        return Caller.await(rooms.publishAll(room, all));
+    public List<PublishedEvent> publishAll(String room, List<NewEvent<T>> newEvents) {
+        return Caller.await(rooms.publishAll(room, newEvents));
     }
 
     /** See {@link Rooms#read(String, From)}. */

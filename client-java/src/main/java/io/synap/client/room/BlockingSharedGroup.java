@@ -44,15 +44,15 @@ public final class BlockingSharedGroup<T> {
     }
 
     /** See {@link SharedGroup#receive(String, int, Duration)}. */
-    public List<GroupDelivery<T>> receive(String consumer, int most, Duration wait) {
-        return receive(consumer, most, wait, Optional.empty());
+    public List<GroupDelivery<T>> receive(String consumer, int maxEvents, Duration wait) {
+        return receive(consumer, maxEvents, wait, Optional.empty());
     }
 
     /**
      * See {@link SharedGroup#receive(String, int, Duration, Optional)}. An interruption cancels it.
      */
-    public List<GroupDelivery<T>> receive(String consumer, int most, Duration wait, Optional<Duration> lease) {
-        return Caller.await(group.receive(consumer, most, wait, lease));
+    public List<GroupDelivery<T>> receive(String consumer, int maxEvents, Duration wait, Optional<Duration> lease) {
+        return Caller.await(group.receive(consumer, maxEvents, wait, lease));
     }
 
     /** See {@link SharedGroup#ack}. */
@@ -66,13 +66,13 @@ public final class BlockingSharedGroup<T> {
     }
 
     /** See {@link SharedGroup#nack}. */
-    public void nack(GroupDelivery<T> delivery, EventNack how) {
-        Caller.await(group.nack(delivery, how));
+    public void nack(GroupDelivery<T> delivery, EventNack nackOptions) {
+        Caller.await(group.nack(delivery, nackOptions));
     }
 
     /** See {@link SharedGroup#nackAll}. */
-    public List<Settled> nackAll(Collection<String> receipts, EventNack how) {
-        return Caller.await(group.nackAll(receipts, how));
+    public List<Settled> nackAll(Collection<String> receipts, EventNack nackOptions) {
+        return Caller.await(group.nackAll(receipts, nackOptions));
     }
 
     /** See {@link SharedGroup#reject}. */
@@ -121,8 +121,8 @@ public final class BlockingSharedGroup<T> {
     }
 
     /** See {@link SharedGroup#redrive(DeadEvents, int)}. */
-    public EventRedriveState redrive(DeadEvents which, int perSecond) {
-        return Caller.await(group.redrive(which, perSecond));
+    public EventRedriveState redrive(DeadEvents filter, int perSecond) {
+        return Caller.await(group.redrive(filter, perSecond));
     }
 
     /** See {@link SharedGroup#resumeRedrive}. */
@@ -141,8 +141,8 @@ public final class BlockingSharedGroup<T> {
     }
 
     /** See {@link SharedGroup#purge(DeadEvents)}. */
-    public long purge(DeadEvents which) {
-        return Caller.await(group.purge(which));
+    public long purge(DeadEvents filter) {
+        return Caller.await(group.purge(filter));
     }
 
     /** See {@link SharedGroup#purge(Collection)}. */

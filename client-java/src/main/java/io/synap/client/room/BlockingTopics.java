@@ -60,8 +60,8 @@ public final class BlockingTopics<T> {
     }
 
     /** See {@link Topics#publishAll}. */
-    public List<PublishedToTopic> publishAll(String topic, List<NewEvent<T>> all) {
-        return Caller.await(topics.publishAll(topic, all));
+    public List<PublishedToTopic> publishAll(String topic, List<NewEvent<T>> newEvents) {
+        return Caller.await(topics.publishAll(topic, newEvents));
     }
 
     /** See {@link Topics#read}. */

@@ -4,7 +4,7 @@ import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.WireValue;
 
-/** The commands on rooms, groups and topics, and how their simple answers are decoded. Stateless. */
+/** The room, consumer group and topic commands with their retry policies. Stateless. */
 final class ClientRoomCommands {
     // Rooms. Commands that create or remove something return whether they did, so a retry could return a wrong
     // result.
@@ -42,7 +42,7 @@ final class ClientRoomCommands {
     static final Command REDRIVE_STOP = Command.idempotent("stream.redrive_stop");
     static final Command PURGE = Command.once("stream.purge");
 
-    // Exclusive groups. Joining, heartbeats and resets have the same effect twice.
+    // Exclusive groups. Joins and heartbeats are idempotent.
     static final Command GROUP_CREATE = Command.once("group.create");
     static final Command GROUP_DELETE = Command.once("group.delete");
     static final Command GROUP_LIST = Command.repeatable("group.list");

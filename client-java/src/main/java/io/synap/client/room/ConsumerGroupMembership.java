@@ -13,10 +13,10 @@ import java.util.concurrent.TimeUnit;
  * sends heartbeats and releases partitions; handlers check whether the member still owns a partition.
  */
 final class ConsumerGroupMembership {
-    /** The time that handlers trust the last response. */
-    private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** How long handlers may use the cached assignment without asking the server. */
+    private static final long ASSIGNMENT_CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /** The number of heartbeats per session timeout. */
-    private static final int BEATS = 3;
+    private static final int HEARTBEATS_PER_SESSION = 3;
     /** The assignment poll interval; a poll costs the server one read. */
     private static final Duration ASSIGNMENT_POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -24,14 +24,14 @@ final class ConsumerGroupMembership {
     private final String group;
     private final String member;
     private final Optional<Duration> sessionTimeout;
-    /** Locked while a request is in progress, so that threads which ask at the same time share the response. */
-    private final Object asking = new Object();
+    /** Held during an assignment request, so that concurrent callers share one response. */
+    private final Object refreshLock = new Object();
 
-    private volatile MemberAssignment place;
-    /** When the request was sent whose answer is known. */
-    private volatile long answeredNanos;
+    private volatile MemberAssignment memberAssignment;
+    /** The send time of the request that returned the cached assignment. */
+    private volatile long refreshedNanos;
     /** When the session was last renewed. */
-    private volatile long beatNanos;
+    private volatile long heartbeatNanos;
 
     private ConsumerGroupMembership(Groups groups, String group, String member, Optional<Duration> sessionTimeout) {
         this.groups = groups;
@@ -39,9 +39,9 @@ final class ConsumerGroupMembership {
         this.member = member;
         this.sessionTimeout = sessionTimeout;
         long now = System.nanoTime();
-        this.place = Caller.await(groups.follow(group, member, sessionTimeout, 0));
-        this.answeredNanos = now;
-        this.beatNanos = now;
+        this.memberAssignment = Caller.await(groups.joinCooperatively(group, member, sessionTimeout, 0));
+        this.refreshedNanos = now;
+        this.heartbeatNanos = now;
     }
 
     /** Joins the group and replaces an existing member of the same name. */
@@ -49,13 +49,13 @@ final class ConsumerGroupMembership {
         return new ConsumerGroupMembership(groups, group, member, sessionTimeout);
     }
 
-    MemberAssignment place() {
-        return place;
+    MemberAssignment memberAssignment() {
+        return memberAssignment;
     }
 
-    /** The interval between calls of {@link #keep}. */
-    Duration pause() {
-        Duration part = place.assignment().sessionTimeout().dividedBy(2 * BEATS);
+    /** Returns the interval between calls of {@link #heartbeatAndRefresh}. */
+    Duration pollInterval() {
+        Duration part = memberAssignment.assignment().sessionTimeout().dividedBy(2 * HEARTBEATS_PER_SESSION);
         return part.compareTo(ASSIGNMENT_POLL_INTERVAL) < 0 ? part : ASSIGNMENT_POLL_INTERVAL;
     }
 
@@ -64,68 +64,67 @@ final class ConsumerGroupMembership {
      *
      * @throws SynapClientException MEMBER_NOT_FOUND, MEMBER_REPLACED; other errors while the server cannot be reached
      */
-    void keep() {
+    void heartbeatAndRefresh() {
         heartbeatIfDue();
-        synchronized (asking) {
-            ask();
+        synchronized (refreshLock) {
+            refreshAssignment();
         }
     }
 
     /** Renews the session if it is due. */
     void heartbeatIfDue() {
         long now = System.nanoTime();
-        if (now - beatNanos >= sessionNanos() / BEATS) {
+        if (now - heartbeatNanos >= sessionNanos() / HEARTBEATS_PER_SESSION) {
             Caller.await(groups.heartbeat(group, member));
-            beatNanos = now;
+            heartbeatNanos = now;
         }
     }
 
-    private void ask() {
+    private void refreshAssignment() {
         long now = System.nanoTime();
-        update(Caller.await(groups.place(group, member)), now);
+        update(Caller.await(groups.memberAssignment(group, member)), now);
     }
 
-    private void update(MemberAssignment next, long askedNanos) {
-        if (!next.epoch().equals(place.epoch())) {
+    private void update(MemberAssignment next, long requestNanos) {
+        if (!next.epoch().equals(memberAssignment.epoch())) {
             throw SynapClientException.of(ClientFault.MEMBER_REPLACED);
         }
-        place = next;
-        answeredNanos = askedNanos;
+        memberAssignment = next;
+        refreshedNanos = requestNanos;
     }
 
     /** Releases revoked partitions, unless the assignment has changed meanwhile. */
     void release() {
         long now = System.nanoTime();
-        synchronized (asking) {
-            update(Caller.await(groups.follow(group, member, sessionTimeout, place.generation())), now);
+        synchronized (refreshLock) {
+            update(Caller.await(groups.joinCooperatively(group, member, sessionTimeout, memberAssignment.generation())), now);
         }
-        beatNanos = now;
+        heartbeatNanos = now;
     }
 
     /**
-     * Whether an event of the partition may be processed. This asks the server unless its last answer is recent. If the
-     * server cannot be reached, the answer is yes until the session expires, because no other member gets the partition
-     * before.
+     * Whether this member owns the partition. Refreshes the assignment unless it is recent. If the server is
+     * unreachable, ownership lasts until the session expires, because the partition cannot be reassigned earlier.
      */
     boolean owns(int partition) {
-        if (System.nanoTime() - answeredNanos > FRESH_NANOS && groups.isConnected()) {
-            synchronized (asking) {
+        if (System.nanoTime() - refreshedNanos > ASSIGNMENT_CACHE_NANOS && groups.isConnected()) {
+            synchronized (refreshLock) {
                 try {
-                    if (System.nanoTime() - answeredNanos > FRESH_NANOS) {
-                        ask();
+                    if (System.nanoTime() - refreshedNanos > ASSIGNMENT_CACHE_NANOS) {
+                        refreshAssignment();
                     }
                 } catch (SynapClientException e) {
-                    if (isOver(e)) {
+                    if (endsMembership(e)) {
                         return false;
                     }
                 }
             }
         }
-        return place.has(partition) && !isOverdue();
+        return memberAssignment.has(partition) && !isSessionOverdue();
     }
 
     /** Whether this failure means that the membership has ended. */
-    static boolean isOver(SynapClientException failure) {
+    static boolean endsMembership(SynapClientException failure) {
         return failure.is(ErrorCode.MEMBER_NOT_FOUND)
                 || failure.is(ErrorCode.GROUP_NOT_FOUND)
                 || failure.is(ClientFault.MEMBER_REPLACED)
@@ -133,12 +132,12 @@ final class ConsumerGroupMembership {
     }
 
     /** Whether the session may have expired because no heartbeat reached the server. */
-    boolean isOverdue() {
-        return System.nanoTime() - beatNanos > sessionNanos();
+    boolean isSessionOverdue() {
+        return System.nanoTime() - heartbeatNanos > sessionNanos();
     }
 
     long sessionNanos() {
-        return place.assignment().sessionTimeout().toNanos();
+        return memberAssignment.assignment().sessionTimeout().toNanos();
     }
 
     /** Leaves the group, so that other members take over at once. */

@@ -20,11 +20,11 @@ public record DeadEvents(
     }
 
     public DeadEvents reason(String why) {
-        return new DeadEvents(Optional.of(RoomArgumentChecks.named("why", why)), error, from, before);
+        return new DeadEvents(Optional.of(RoomArgumentChecks.requireNonEmpty("why", why)), error, from, before);
     }
 
     public DeadEvents error(String part) {
-        return new DeadEvents(reason, Optional.of(RoomArgumentChecks.named("part", part)), from, before);
+        return new DeadEvents(reason, Optional.of(RoomArgumentChecks.requireNonEmpty("part", part)), from, before);
     }
 
     public DeadEvents diedBetween(Instant first, Instant end) {

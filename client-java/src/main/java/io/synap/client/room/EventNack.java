@@ -29,11 +29,11 @@ public record EventNack(Duration delay, boolean backoff, Optional<String> error)
         return BACKOFF;
     }
 
-    public EventNack because(String what) {
-        return new EventNack(delay, backoff, Optional.of(shortened(what)));
+    public EventNack because(String errorText) {
+        return new EventNack(delay, backoff, Optional.of(truncate(errorText)));
     }
 
-    static String shortened(String error) {
+    static String truncate(String error) {
         return error.length() <= ERROR_CHARS_MAX ? error : error.substring(0, ERROR_CHARS_MAX);
     }
 
@@ -44,7 +44,7 @@ public record EventNack(Duration delay, boolean backoff, Optional<String> error)
         if (backoff) {
             arguments.flag("backoff", true);
         }
-        error.ifPresent(what -> arguments.text("error", Utf8Text.wellFormed(what)));
+        error.ifPresent(errorText -> arguments.text("error", Utf8Text.wellFormed(errorText)));
         return arguments;
     }
 }

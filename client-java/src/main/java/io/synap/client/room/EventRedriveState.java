@@ -3,9 +3,9 @@ package io.synap.client.room;
 import io.synap.client.wire.Value;
 
 /**
- * The progress of making dead letters available again. Immutable.
+ * The progress of a shared group's dead-letter redrive. Immutable.
  *
- * @param halted whether it stopped because its events became dead letters again
+ * @param halted whether it stopped because the redriven events were dead-lettered again
  */
 public record EventRedriveState(boolean active, boolean halted, long redriven, long diedAgain) {
     static EventRedriveState read(Value value) {

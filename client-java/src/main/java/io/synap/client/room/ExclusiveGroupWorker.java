@@ -32,13 +32,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker that is a member of an exclusive group. Thread-safe. Its thread joins the group, sends heartbeats, and
- * starts a run for each assigned partition. A run continues when the partition stays assigned in the next generation.
+ * A worker that is a member of an exclusive consumer group. Thread-safe. Its thread joins the group, sends heartbeats,
+ * and starts a {@link PartitionProcessor} for each assigned partition. A processor survives a rebalance if its
+ * partition stays assigned.
  *
- * <p>Events of a partition are processed in order and at least once, one after another, from the committed offset on.
- * When a partition moves to another member, it is revoked first: its run stops, processed events are committed, and
- * only then is it released. Events that were processed but not committed, for example because the process crashed, are
- * processed again by the next owner.
+ * <p>A partition's events are processed sequentially and at least once, from the committed offset. Rebalancing is
+ * cooperative: a revoked partition's processor stops, its offset is committed, and only then is the partition released.
+ * The next owner reprocesses events that were processed but not committed, for example after a crash.
  */
 final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     private static final System.Logger LOG = System.getLogger(Worker.class.getName());
@@ -49,28 +49,28 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     private final Handler.OfOne<? super RoomEvent<T>> handler;
     private final WorkerListener listener;
     private final OffsetCommitter commits;
-    private final Semaphore turns;
-    private final Backoff pauses = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
+    private final Semaphore handlerPermits;
+    private final Backoff backoff = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
     private final LongAdder handled = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     // Confined to the worker's thread.
-    /** The generation of the current runs; 0 for none. */
-    private long followed;
-    /** No run starts before this time, because a subscription failed. */
-    private long againNanos = System.nanoTime();
+    /** The group generation of the current processors; 0 for none. */
+    private long appliedGeneration;
+    /** The earliest time at which a processor may start after a subscription failure. */
+    private long restartNanos = System.nanoTime();
 
     /** Used by handlers; null before the first join. */
     private volatile @Nullable ConsumerGroupMembership membership;
 
     // Guarded by this.
-    private final Map<Integer, PartitionProcessor<T>> runs = new HashMap<>();
-    /** Stopped runs whose handler is still running. */
-    private final Map<Integer, PartitionProcessor<T>> leaving = new HashMap<>();
+    private final Map<Integer, PartitionProcessor<T>> processors = new HashMap<>();
+    /** Stopped processors whose handler is still running. */
+    private final Map<Integer, PartitionProcessor<T>> stopping = new HashMap<>();
 
     private boolean closing;
-    private boolean hurried;
+    private boolean forceStop;
     /** Whether the worker's thread must check the state at once. */
     private boolean woken;
 
@@ -79,7 +79,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         this.handler = handler;
         this.listener = options.listener;
         this.commits = new OffsetCommitter(options.groups, this);
-        this.turns = new Semaphore(options.concurrency);
+        this.handlerPermits = new Semaphore(options.concurrency);
     }
 
     static <T> Worker start(OrderedWorkerBuilder<T> options, Handler.OfOne<? super RoomEvent<T>> handler) {
@@ -89,50 +89,50 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     private void run() {
-        Throwable refusal = null;
-        while (refusal == null && isRunning()) {
+        Throwable fatalError = null;
+        while (fatalError == null && isRunning()) {
             try {
-                stayMember();
+                runMembership();
             } catch (SynapClientException e) {
                 listener.sourceLost(e);
                 if (e.is(ClientFault.CLIENT_CLOSED)
                         || e.is(ClientFault.MEMBER_REPLACED)
                         || e instanceof InvalidRequestException) {
-                    refusal = e;
+                    fatalError = e;
                 } else if (!e.is(ErrorCode.MEMBER_NOT_FOUND)) {
-                    await(pauses.next());
+                    await(backoff.next());
                 }
             } catch (RuntimeException | Error e) {
                 Guard.log("an ordered worker restarts after an error", e);
-                await(pauses.next());
+                await(backoff.next());
             }
         }
-        end(refusal);
+        end(fatalError);
     }
 
     /**
      * Joins the group and stays a member until the membership ends, or until the worker is closed and no handler is
      * running.
      */
-    private void stayMember() {
+    private void runMembership() {
         ConsumerGroupMembership joined =
                 ConsumerGroupMembership.join(options.groups, options.group, options.member, options.sessionTimeout);
         membership = joined;
-        pauses.reset();
-        followed = 0;
+        backoff.reset();
+        appliedGeneration = 0;
         try {
-            follow(joined);
-            while (isRunning() || hasRuns()) {
-                await(joined.pause());
+            applyAssignment(joined);
+            while (isRunning() || hasProcessors()) {
+                await(joined.pollInterval());
                 try {
-                    joined.keep();
+                    joined.heartbeatAndRefresh();
                     commits.send();
-                    follow(joined);
+                    applyAssignment(joined);
                 } catch (SynapClientException e) {
-                    if (ConsumerGroupMembership.isOver(e) || joined.isOverdue() || !isRunning()) {
+                    if (ConsumerGroupMembership.endsMembership(e) || joined.isSessionOverdue() || !isRunning()) {
                         throw e;
                     }
-                    await(pauses.next());
+                    await(backoff.next());
                 }
             }
         } finally {
@@ -140,122 +140,120 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         }
     }
 
-    /** Adjusts the runs to the assignment: runs of revoked partitions stop before any new run starts. */
-    private void follow(ConsumerGroupMembership joined) {
-        MemberAssignment place = joined.place();
-        if (place.generation() != followed) {
+    /** Applies the current assignment. Processors of revoked partitions stop before any other processor starts. */
+    private void applyAssignment(ConsumerGroupMembership joined) {
+        MemberAssignment memberAssignment = joined.memberAssignment();
+        if (memberAssignment.generation() != appliedGeneration) {
             // Commits of earlier generations are refused, so hold them back.
-            commits.hold();
+            commits.suspend();
             awaitCommits(joined);
             Map<Integer, Long> committed = committed(offsets());
-            boolean others = place.epoch().isEmpty() && followed != 0 && place.generation() != followed + 1;
-            // Decided once, because the late answer to a commit changes it.
-            Set<Integer> stale = new HashSet<>(place.revoked());
+            boolean missedGeneration = memberAssignment.epoch().isEmpty() && appliedGeneration != 0 && memberAssignment.generation() != appliedGeneration + 1;
+            // Computed once, because a late commit response could change the result.
+            Set<Integer> stale = new HashSet<>(memberAssignment.revoked());
             stale.addAll(commits.starting());
-            all().forEach(run -> stale.add(run.partition()));
-            stale.removeIf(partition -> !others && !commits.isReset(partition, committed.get(partition)));
-            stop(run -> stale.contains(run.partition()), true);
-            all().stream().filter(run -> stale.contains(run.partition())).forEach(PartitionProcessor::abandon);
-            stop(run -> !place.has(run.partition()), false);
-            Set<Integer> continuing = continuing(place);
+            allProcessors().forEach(processor -> stale.add(processor.partition()));
+            stale.removeIf(partition -> !missedGeneration && !commits.isReset(partition, committed.get(partition)));
+            stop(processor -> stale.contains(processor.partition()), true);
+            allProcessors().stream().filter(processor -> stale.contains(processor.partition())).forEach(PartitionProcessor::abandon);
+            stop(processor -> !memberAssignment.has(processor.partition()), false);
+            Set<Integer> continuing = retainedPartitions(memberAssignment);
             continuing.removeAll(stale);
-            commits.start(place.assignment(), continuing);
-            followed = place.generation();
+            commits.start(memberAssignment.assignment(), continuing);
+            appliedGeneration = memberAssignment.generation();
         }
-        stop(run -> !isRunning() || run.isOver(), false);
-        if (!place.revoked().isEmpty() && !isLeaving()) {
+        stop(processor -> !isRunning() || processor.isTerminated(), false);
+        if (!memberAssignment.revoked().isEmpty() && !hasStoppingProcessors()) {
             awaitCommits(joined);
             joined.release();
             wakeUp();
         } else {
-            begin(joined, place);
+            startProcessors(joined, memberAssignment);
         }
     }
 
-    /**
-     * @param discards whether events in progress are not committed
-     */
-    private synchronized void stop(Predicate<PartitionProcessor<T>> which, boolean discards) {
-        for (PartitionProcessor<T> run : List.copyOf(runs.values())) {
-            if (which.test(run)) {
-                if (run.hasFailed()) {
-                    againNanos = System.nanoTime() + pauses.next().toNanos();
+    /** Stops the matching processors. @param discards whether the events in progress are left uncommitted */
+    private synchronized void stop(Predicate<PartitionProcessor<T>> filter, boolean discards) {
+        for (PartitionProcessor<T> processor : List.copyOf(processors.values())) {
+            if (filter.test(processor)) {
+                if (processor.hasFailed()) {
+                    restartNanos = System.nanoTime() + backoff.next().toNanos();
                 }
-                run.stop(options.grace, discards);
-                runs.remove(run.partition());
-                leaving.put(run.partition(), run);
+                processor.stop(options.grace, discards);
+                processors.remove(processor.partition());
+                stopping.put(processor.partition(), processor);
             }
         }
     }
 
     /**
-     * The partitions whose commits stay valid unless their offset was reset: those that keep their run or still wait for
-     * it in the same membership, and those that are revoked but not released yet.
+     * Returns the partitions whose pending commits stay valid unless their offset was reset: those that keep their
+     * processor or still wait for one in the same membership, and those that are revoked but not yet released.
      */
-    private synchronized Set<Integer> continuing(MemberAssignment place) {
-        Set<Integer> continuing = new HashSet<>(runs.keySet());
-        continuing.addAll(place.revoked());
-        if (followed != 0) {
-            commits.starting().stream().filter(place::has).forEach(continuing::add);
+    private synchronized Set<Integer> retainedPartitions(MemberAssignment memberAssignment) {
+        Set<Integer> continuing = new HashSet<>(processors.keySet());
+        continuing.addAll(memberAssignment.revoked());
+        if (appliedGeneration != 0) {
+            commits.starting().stream().filter(memberAssignment::has).forEach(continuing::add);
         }
-        leaving.values().stream()
-                .filter(run -> place.has(run.partition()) && !run.isAbandoned())
-                .forEach(run -> continuing.add(run.partition()));
+        stopping.values().stream()
+                .filter(processor -> memberAssignment.has(processor.partition()) && !processor.isAbandoned())
+                .forEach(processor -> continuing.add(processor.partition()));
         return continuing;
     }
 
-    /** Whether a handler of a stopped run is still running. */
-    private synchronized boolean isLeaving() {
-        leaving.values().removeIf(run -> run.hasEnded(hurried));
-        return !leaving.isEmpty();
+    /** Whether the handler of a stopped processor is still running. */
+    private synchronized boolean hasStoppingProcessors() {
+        stopping.values().removeIf(processor -> processor.hasEnded(forceStop));
+        return !stopping.isEmpty();
     }
 
-    private synchronized boolean hasRuns() {
-        return !runs.isEmpty() || isLeaving();
+    private synchronized boolean hasProcessors() {
+        return !processors.isEmpty() || hasStoppingProcessors();
     }
 
-    /** Starts a run for each partition without one, at the committed offset. */
-    private void begin(ConsumerGroupMembership joined, MemberAssignment place) {
-        Set<Integer> fresh = new HashSet<>(place.assignment().partitions());
+    /** Starts a processor at the committed offset for each assigned partition that has none. */
+    private void startProcessors(ConsumerGroupMembership joined, MemberAssignment memberAssignment) {
+        Set<Integer> unstarted = new HashSet<>(memberAssignment.assignment().partitions());
         synchronized (this) {
-            var _ = isLeaving();
-            fresh.removeAll(runs.keySet());
-            fresh.removeAll(leaving.keySet());
-            if (closing || fresh.isEmpty() || againNanos - System.nanoTime() > 0) {
+            var _ = hasStoppingProcessors();
+            unstarted.removeAll(processors.keySet());
+            unstarted.removeAll(stopping.keySet());
+            if (closing || unstarted.isEmpty() || restartNanos - System.nanoTime() > 0) {
                 return;
             }
         }
         awaitCommits(joined);
-        // Their commit is retried with the same offset: a later one would skip the events in between.
-        fresh.removeAll(commits.starting());
-        if (fresh.isEmpty()) {
+        // Partitions with an uncommitted start offset retry that same offset. A later offset would skip events.
+        unstarted.removeAll(commits.starting());
+        if (unstarted.isEmpty()) {
             return;
         }
-        Map<Integer, From> starts = starts(place.assignment(), fresh);
+        Map<Integer, From> starts = startPositions(memberAssignment.assignment(), unstarted);
         awaitCommits(joined);
-        if (fresh.removeAll(commits.starting())) {
+        if (unstarted.removeAll(commits.starting())) {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "partitions of the group " + options.group + " wait until their start offsets are committed");
         }
         Handler<RoomEvent<T>> observed = ObservedHandler.of(
-                options.groups.caller(), place.assignment().source(), RoomEvent::headers, Handler.ofOne(handler));
-        for (int partition : fresh) {
-            PartitionProcessor<T> run = new PartitionProcessor<>(this, partition, observed, options);
+                options.groups.caller(), memberAssignment.assignment().source(), RoomEvent::headers, Handler.ofOne(handler));
+        for (int partition : unstarted) {
+            PartitionProcessor<T> processor = new PartitionProcessor<>(this, partition, observed, options);
             synchronized (this) {
-                runs.put(partition, run);
+                processors.put(partition, processor);
             }
             From from = starts.getOrDefault(partition, options.start);
             options.rooms
                     .follow(
-                            place.assignment().room(partition),
+                            memberAssignment.assignment().room(partition),
                             FollowOptions.from(from).buffer(options.buffer))
-                    .subscribe(run);
+                    .subscribe(processor);
         }
     }
 
-    /** The offsets at which runs start; a partition without one starts at the configured position. */
-    private Map<Integer, From> starts(Assignment assignment, Set<Integer> partitions) {
+    /** Returns the start offsets by partition. A partition without an entry starts at the configured position. */
+    private Map<Integer, From> startPositions(Assignment assignment, Set<Integer> partitions) {
         Map<Integer, From> starts = new HashMap<>();
         List<CommittedOffset> offsets = offsets();
         Map<Integer, Long> committed = committed(offsets);
@@ -276,8 +274,8 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /**
-     * The offset of a start that moves with the end of the room; empty for any other start, and for a deleted room. It
-     * must be committed, because a later run would resolve it again and skip the events in between.
+     * Resolves the start position {@code last} or {@code next} to an offset; empty for other positions and for a
+     * deleted room. The offset must be committed, or a later processor would resolve it again and skip events.
      */
     private OptionalLong resolveRelativeStart(String room, OptionalLong end) {
         if (end.isPresent() && options.start.equals(From.last())) {
@@ -307,33 +305,33 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
      * timeout, and renews the session meanwhile.
      */
     private void awaitCommits(ConsumerGroupMembership joined) {
-        CompletionStage<Boolean> answer = commits.answer().thenApply(done -> true);
+        CompletionStage<Boolean> commitResponse = commits.commitCompletion().thenApply(done -> true);
         long end = System.nanoTime() + joined.sessionNanos();
-        boolean answered = false;
-        while (!answered && end - System.nanoTime() > 0) {
-            // Each time, because nothing is sent again automatically after a failure.
+        boolean isCompleted = false;
+        while (!isCompleted && end - System.nanoTime() > 0) {
+            // Sends on every iteration, because failed commits are not retried automatically.
             commits.send();
             joined.heartbeatIfDue();
-            answered = Caller.await(answer.toCompletableFuture()
-                    .completeOnTimeout(false, joined.pause().toNanos(), TimeUnit.NANOSECONDS));
+            isCompleted = Caller.await(commitResponse.toCompletableFuture()
+                    .completeOnTimeout(false, joined.pollInterval().toNanos(), TimeUnit.NANOSECONDS));
         }
     }
 
-    /** The membership has ended: no run starts another event, and running handlers have the grace period to finish. */
+    /** Stops all processors after the membership has ended. Running handlers get the grace period to finish. */
     private void stopAll() {
-        stop(run -> true, true);
-        while (isLeaving()) {
+        stop(processor -> true, true);
+        while (hasStoppingProcessors()) {
             await(PAUSE_MIN);
         }
     }
 
-    private void end(@Nullable Throwable refusal) {
+    private void end(@Nullable Throwable fatalError) {
         synchronized (this) {
             closing = true;
         }
         ConsumerGroupMembership joined = membership;
-        if (refusal != null) {
-            ended.completeExceptionally(refusal);
+        if (fatalError != null) {
+            ended.completeExceptionally(fatalError);
             return;
         }
         try {
@@ -350,11 +348,11 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
 
     private synchronized void await(Duration length) {
         long end = System.nanoTime() + length.toNanos();
-        long left = length.toNanos();
+        long remainingNanos = length.toNanos();
         try {
-            while (!woken && left > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-                left = end - System.nanoTime();
+            while (!woken && remainingNanos > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+                remainingNanos = end - System.nanoTime();
             }
         } catch (InterruptedException e) {
             // An interruption is a request to close.
@@ -369,23 +367,23 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         notifyAll();
     }
 
-    void enter() throws InterruptedException {
-        turns.acquire();
+    void acquireHandlerPermit() throws InterruptedException {
+        handlerPermits.acquire();
     }
 
-    void leave() {
-        turns.release();
+    void releaseHandlerPermit() {
+        handlerPermits.release();
     }
 
     /** Whether an event of the partition may be processed; false once the worker closes. */
     boolean owns(int partition) {
-        ConsumerGroupMembership present = membership;
-        return present != null && present.owns(partition) && isRunning();
+        ConsumerGroupMembership current = membership;
+        return current != null && current.owns(partition) && isRunning();
     }
 
     void handled(int partition, long nextOffset) {
         handled.increment();
-        commits.handled(partition, nextOffset);
+        commits.markProcessed(partition, nextOffset);
     }
 
     void failed(RoomEvent<?> event, Throwable failure) {
@@ -393,7 +391,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         listener.handlerFailed(List.of(event), failure);
     }
 
-    /** A partition's subscription has ended. */
+    /** Called when a partition's subscription has ended. */
     void ended(Throwable failure) {
         if (isRunning()) {
             listener.sourceLost(failure);
@@ -411,15 +409,15 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         return !closing;
     }
 
-    private synchronized List<PartitionProcessor<T>> all() {
-        List<PartitionProcessor<T>> all = new ArrayList<>(runs.values());
-        all.addAll(leaving.values());
+    private synchronized List<PartitionProcessor<T>> allProcessors() {
+        List<PartitionProcessor<T>> all = new ArrayList<>(processors.values());
+        all.addAll(stopping.values());
         return all;
     }
 
     @Override
     public WorkerFigures figures() {
-        int busy = (int) all().stream().filter(PartitionProcessor::isBusy).count();
+        int busy = (int) allProcessors().stream().filter(PartitionProcessor::isBusy).count();
         return new WorkerFigures(handled.sum(), failed.sum(), 0, busy, 0);
     }
 
@@ -434,7 +432,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             closing = true;
         }
         wakeUp();
-        if (all().stream().anyMatch(PartitionProcessor::isHandlerThread)) {
+        if (allProcessors().stream().anyMatch(PartitionProcessor::isHandlerThread)) {
             return;
         }
         try {
@@ -453,12 +451,12 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     public void stop() {
         synchronized (this) {
             closing = true;
-            hurried = true;
+            forceStop = true;
         }
-        for (PartitionProcessor<T> run : all()) {
-            // First, because an interrupted handler can return as if it had succeeded.
-            run.stop(Duration.ZERO, true);
-            run.interrupt();
+        for (PartitionProcessor<T> processor : allProcessors()) {
+            // Stops before interrupting, because an interrupted handler can return as if it had succeeded.
+            processor.stop(Duration.ZERO, true);
+            processor.interrupt();
         }
         wakeUp();
     }

@@ -34,13 +34,13 @@ public record FollowOptions(
 
     /** Joins the room as this member, and reports members that join and leave. */
     public FollowOptions as(String who) {
-        return new FollowOptions(from, create, true, Optional.of(RoomArgumentChecks.named("who", who)), info, buffer);
+        return new FollowOptions(from, create, true, Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)), info, buffer);
     }
 
     /** Joins the room as this member with a JSON document that other members see. */
     public FollowOptions as(String who, String json) {
         return new FollowOptions(
-                from, create, true, Optional.of(RoomArgumentChecks.named("who", who)), Optional.of(json), buffer);
+                from, create, true, Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)), Optional.of(json), buffer);
     }
 
     public FollowOptions buffer(int events) {
@@ -56,9 +56,9 @@ public record FollowOptions(
             arguments.flag("create", true);
         }
         if (member.isPresent()) {
-            Arguments who = Arguments.none().text("member", member.get());
-            info.ifPresent(json -> who.json("info", json));
-            arguments.object("presence", who);
+            Arguments presenceArguments = Arguments.none().text("member", member.get());
+            info.ifPresent(json -> presenceArguments.json("info", json));
+            arguments.object("presence", presenceArguments);
         } else if (presence) {
             arguments.flag("presence", true);
         }

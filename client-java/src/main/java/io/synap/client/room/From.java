@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Where to start reading. Immutable.
+ * A start position for reading a room. Immutable.
  *
- * @param place in the server's format: first, last, next, an offset, a stream id or a time
+ * @param place the position in the server's format: first, last, next, an offset, a stream id or a time
  * @param cursor the cursor of the last item received; if it is set, reading continues after it and {@code place} is
- * ignored
+ *     ignored
  */
 public record From(String place, Optional<String> cursor) {
     private static final From FIRST = new From("first", Optional.empty());
@@ -41,7 +41,7 @@ public record From(String place, Optional<String> cursor) {
 
     /** The event with this stream id, or the first one after it. */
     public static From streamId(String id) {
-        if (!RoomArgumentChecks.named("id", id).matches("\\d+-\\d+")) {
+        if (!RoomArgumentChecks.requireNonEmpty("id", id).matches("\\d+-\\d+")) {
             throw new IllegalArgumentException("'" + id + "' is not a stream id such as 1700000000000-0");
         }
         return new From(id, Optional.empty());
@@ -49,6 +49,6 @@ public record From(String place, Optional<String> cursor) {
 
     /** After the item with this cursor. Cursors stay valid when the client or the server restarts. */
     public static From cursor(String cursor) {
-        return new From("next", Optional.of(RoomArgumentChecks.named("cursor", cursor)));
+        return new From("next", Optional.of(RoomArgumentChecks.requireNonEmpty("cursor", cursor)));
     }
 }

@@ -26,19 +26,19 @@ public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Op
 
     public static GroupSettings ofTopic(String topic) {
         return new GroupSettings(
-                RoomArgumentChecks.named("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
+                RoomArgumentChecks.requireNonEmpty("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
     }
 
     public static GroupSettings ofRoom(String room) {
-        return new GroupSettings(RoomArgumentChecks.named("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
+        return new GroupSettings(RoomArgumentChecks.requireNonEmpty("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
     }
 
-    public GroupSettings strategy(Strategy other) {
-        return new GroupSettings(source, ofRoom, other, sessionTimeout);
+    public GroupSettings strategy(Strategy assignmentStrategy) {
+        return new GroupSettings(source, ofRoom, assignmentStrategy, sessionTimeout);
     }
 
-    public GroupSettings sessionTimeout(Duration longest) {
-        RoomArgumentChecks.someMillis("longest", longest);
-        return new GroupSettings(source, ofRoom, strategy, Optional.of(longest));
+    public GroupSettings sessionTimeout(Duration timeout) {
+        RoomArgumentChecks.positiveMillis("timeout", timeout);
+        return new GroupSettings(source, ofRoom, strategy, Optional.of(timeout));
     }
 }

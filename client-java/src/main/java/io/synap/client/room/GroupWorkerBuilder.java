@@ -35,7 +35,7 @@ public final class GroupWorkerBuilder<T> {
     private final SharedGroup<T> group;
     private String consumer = "worker-" + UUID.randomUUID();
     private int concurrency = 1;
-    private int ahead;
+    private int prefetch;
     private Duration lease = Duration.ofSeconds(30);
     private Duration grace = Duration.ofSeconds(30);
     private Duration extendMax = Duration.ofHours(1);
@@ -50,7 +50,7 @@ public final class GroupWorkerBuilder<T> {
 
     /** The consumer's name. Default: a unique name. */
     public GroupWorkerBuilder<T> consumer(String name) {
-        consumer = RoomArgumentChecks.named("name", name);
+        consumer = RoomArgumentChecks.requireNonEmpty("name", name);
         return this;
     }
 
@@ -65,7 +65,7 @@ public final class GroupWorkerBuilder<T> {
      * concurrency.
      */
     public GroupWorkerBuilder<T> prefetch(int events) {
-        ahead = RoomArgumentChecks.positive("events", events);
+        prefetch = RoomArgumentChecks.positive("events", events);
         return this;
     }
 
@@ -74,28 +74,28 @@ public final class GroupWorkerBuilder<T> {
      * seconds.
      */
     public GroupWorkerBuilder<T> lease(Duration length) {
-        RoomArgumentChecks.someMillis("length", length);
+        RoomArgumentChecks.positiveMillis("length", length);
         lease = length;
         return this;
     }
 
     /** After this time in a handler the lease of an event is no longer extended. Default: 1 hour. */
-    public GroupWorkerBuilder<T> extendFor(Duration most) {
-        RoomArgumentChecks.millis("most", most);
-        extendMax = most;
+    public GroupWorkerBuilder<T> extendFor(Duration max) {
+        RoomArgumentChecks.millis("max", max);
+        extendMax = max;
         return this;
     }
 
     /** The handlers' grace period on close. Default: 30 seconds. */
-    public GroupWorkerBuilder<T> grace(Duration most) {
-        RoomArgumentChecks.millis("most", most);
-        grace = most;
+    public GroupWorkerBuilder<T> grace(Duration max) {
+        RoomArgumentChecks.millis("max", max);
+        grace = max;
         return this;
     }
 
-    /** Is notified of failures. Default: a listener that writes them to the log. */
-    public GroupWorkerBuilder<T> listener(WorkerListener told) {
-        listener = GuardedListener.of(Objects.requireNonNull(told, "told"));
+    /** Sets the listener that is notified of failures. The default listener logs them. */
+    public GroupWorkerBuilder<T> listener(WorkerListener workerListener) {
+        listener = GuardedListener.of(Objects.requireNonNull(workerListener, "workerListener"));
         return this;
     }
 
@@ -112,19 +112,19 @@ public final class GroupWorkerBuilder<T> {
     }
 
     /**
-     * Starts a worker whose handler receives several events at once.
+     * Starts a worker whose handler receives batches.
      *
-     * @param most the maximum number of events in a batch
+     * @param max the maximum number of events in a batch
      * @param wait how long an incomplete batch waits for more events
      */
-    public Worker handleAll(int most, Duration wait, Handler.OfMany<GroupDelivery<T>> handler) {
+    public Worker handleAll(int max, Duration wait, Handler.OfMany<GroupDelivery<T>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return start(most, wait, Handler.ofMany(handler));
+        return start(max, wait, Handler.ofMany(handler));
     }
 
     private Worker start(int batch, Duration wait, Handler<GroupDelivery<T>> handler) {
         WorkOptions options = WorkOptions.of(concurrency)
-                .withAhead(Math.max(ahead == 0 ? 2 * concurrency * batch : ahead, batch))
+                .withAhead(Math.max(prefetch == 0 ? 2 * concurrency * batch : prefetch, batch))
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(3), extendMax);
         options = batch == 1 ? options : options.withBatches(batch, wait);

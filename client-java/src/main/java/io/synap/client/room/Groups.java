@@ -48,16 +48,16 @@ public final class Groups {
 
     /** Creates a group. Fails with GROUP_EXISTS if it exists. */
     public CompletionStage<Void> create(String group, GroupSettings settings) {
-        Arguments arguments = of(group)
+        Arguments arguments = groupArguments(group)
                 .text(settings.ofRoom() ? "room" : "topic", settings.source())
                 .text("strategy", settings.strategy().text());
-        settings.sessionTimeout().ifPresent(longest -> arguments.integer("session_timeout_ms", longest.toMillis()));
+        settings.sessionTimeout().ifPresent(timeout -> arguments.integer("session_timeout_ms", timeout.toMillis()));
         return caller.call(ClientRoomCommands.GROUP_CREATE, arguments, ClientRoomCommands.DONE);
     }
 
     /** Removes a group with its offsets. Fails with GROUP_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String group) {
-        return caller.call(ClientRoomCommands.GROUP_DELETE, of(group), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_DELETE, groupArguments(group), ClientRoomCommands.DONE);
     }
 
     /** The names of all groups, up to the server's limit for one answer. */
@@ -69,7 +69,7 @@ public final class Groups {
     }
 
     public CompletionStage<GroupInfo> info(String group) {
-        return caller.call(ClientRoomCommands.GROUP_STATS, of(group), payload -> GroupInfo.read(payload.tree()));
+        return caller.call(ClientRoomCommands.GROUP_STATS, groupArguments(group), payload -> GroupInfo.read(payload.tree()));
     }
 
     /** Joins a group, or renews the session of a member. Partitions may be assigned to other members. */
@@ -81,29 +81,29 @@ public final class Groups {
      * @param sessionTimeout overrides the group's timeout
      */
     public CompletionStage<Assignment> join(String group, String member, Optional<Duration> sessionTimeout) {
-        Arguments arguments = of(group, member);
-        sessionTimeout.ifPresent(longest ->
-                arguments.integer("session_timeout_ms", RoomArgumentChecks.someMillis("sessionTimeout", longest)));
+        Arguments arguments = groupArguments(group, member);
+        sessionTimeout.ifPresent(timeout ->
+                arguments.integer("session_timeout_ms", RoomArgumentChecks.positiveMillis("sessionTimeout", timeout)));
         return caller.call(ClientRoomCommands.GROUP_JOIN, arguments, ASSIGNMENT);
     }
 
     /**
-     * Joins as a member that releases its partitions: another member gets a partition only after this one has joined
-     * again with a generation in which it lost that partition. With generation 0, at the start, it replaces an existing
-     * member of the same name.
+     * Joins with cooperative rebalancing: a revoked partition is reassigned only after this member has rejoined with
+     * the generation that revoked it. The initial join uses generation 0 and replaces an existing member of the same
+     * name.
      */
-    CompletionStage<MemberAssignment> follow(
+    CompletionStage<MemberAssignment> joinCooperatively(
             String group, String member, Optional<Duration> sessionTimeout, long generation) {
-        Arguments arguments = of(group, member).integer("generation", generation);
-        sessionTimeout.ifPresent(longest -> arguments.integer("session_timeout_ms", longest.toMillis()));
+        Arguments arguments = groupArguments(group, member).integer("generation", generation);
+        sessionTimeout.ifPresent(timeout -> arguments.integer("session_timeout_ms", timeout.toMillis()));
         return caller.call(ClientRoomCommands.GROUP_JOIN, arguments, payload -> MemberAssignment.read(payload.tree()));
     }
 
     /** Like {@link #assignment}, with the epoch, which distinguishes this member from a later one of the same name. */
-    CompletionStage<MemberAssignment> place(String group, String member) {
+    CompletionStage<MemberAssignment> memberAssignment(String group, String member) {
         return caller.call(
                 ClientRoomCommands.GROUP_ASSIGNMENT,
-                of(group, member),
+                groupArguments(group, member),
                 payload -> MemberAssignment.read(payload.tree()));
     }
 
@@ -113,7 +113,7 @@ public final class Groups {
 
     /** The member's partitions in the current generation. Fails with MEMBER_NOT_FOUND if it is no longer a member. */
     public CompletionStage<Assignment> assignment(String group, String member) {
-        return caller.call(ClientRoomCommands.GROUP_ASSIGNMENT, of(group, member), ASSIGNMENT);
+        return caller.call(ClientRoomCommands.GROUP_ASSIGNMENT, groupArguments(group, member), ASSIGNMENT);
     }
 
     /**
@@ -123,13 +123,13 @@ public final class Groups {
     public CompletionStage<Long> heartbeat(String group, String member) {
         return caller.call(
                 ClientRoomCommands.GROUP_HEARTBEAT,
-                of(group, member),
+                groupArguments(group, member),
                 payload -> payload.get("generation").tree().integer());
     }
 
     /** Leaves a group. Fails with MEMBER_NOT_FOUND if it is not a member. */
     public CompletionStage<Void> leave(String group, String member) {
-        return caller.call(ClientRoomCommands.GROUP_LEAVE, of(group, member), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_LEAVE, groupArguments(group, member), ClientRoomCommands.DONE);
     }
 
     /**
@@ -137,11 +137,11 @@ public final class Groups {
      *
      * @param nextOffsets for each partition the next event to read
      */
-    public CompletionStage<Void> commit(Assignment as, Map<Integer, Long> nextOffsets) {
+    public CompletionStage<Void> commit(Assignment assignment, Map<Integer, Long> nextOffsets) {
         return caller.call(
                 ClientRoomCommands.GROUP_COMMIT,
-                of(as.group(), as.member())
-                        .integer("generation", as.generation())
+                groupArguments(assignment.group(), assignment.member())
+                        .integer("generation", assignment.generation())
                         .objects("offsets", offsets(nextOffsets)),
                 ClientRoomCommands.DONE);
     }
@@ -149,7 +149,7 @@ public final class Groups {
     public CompletionStage<List<CommittedOffset>> offsets(String group) {
         return caller.call(
                 ClientRoomCommands.GROUP_OFFSETS,
-                of(group),
+                groupArguments(group),
                 payload -> RoomResponseDecoder.list(payload.tree().get("offsets"), CommittedOffset::read));
     }
 
@@ -157,18 +157,18 @@ public final class Groups {
     public CompletionStage<Void> reset(String group, Map<Integer, Long> nextOffsets) {
         return caller.call(
                 ClientRoomCommands.GROUP_RESET,
-                of(group).objects("offsets", offsets(nextOffsets)),
+                groupArguments(group).objects("offsets", offsets(nextOffsets)),
                 ClientRoomCommands.DONE);
     }
 
     /** Sets all offsets to the oldest existing events. */
     public CompletionStage<Void> resetToFirst(String group) {
-        return caller.call(ClientRoomCommands.GROUP_RESET, of(group).text("to", "earliest"), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "earliest"), ClientRoomCommands.DONE);
     }
 
     /** Sets all offsets to the end, so only new events are read. */
     public CompletionStage<Void> resetToNext(String group) {
-        return caller.call(ClientRoomCommands.GROUP_RESET, of(group).text("to", "latest"), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "latest"), ClientRoomCommands.DONE);
     }
 
     private static List<Arguments> offsets(Map<Integer, Long> nextOffsets) {
@@ -182,11 +182,11 @@ public final class Groups {
         return offsets;
     }
 
-    private static Arguments of(String group) {
-        return Arguments.none().text("group", RoomArgumentChecks.named("group", group));
+    private static Arguments groupArguments(String group) {
+        return Arguments.none().text("group", RoomArgumentChecks.requireNonEmpty("group", group));
     }
 
-    private static Arguments of(String group, String member) {
-        return of(group).text("member_id", RoomArgumentChecks.named("member", member));
+    private static Arguments groupArguments(String group, String member) {
+        return groupArguments(group).text("member_id", RoomArgumentChecks.requireNonEmpty("member", member));
     }
 }

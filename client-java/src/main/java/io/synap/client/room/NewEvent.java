@@ -35,14 +35,14 @@ public final class NewEvent<T> {
         return new NewEvent<>(Objects.requireNonNull(data, "data"), Map.of(), Map.of(), Map.of());
     }
 
-    /** The data that the event was made of. */
+    /** Returns the event's payload. */
     public T data() {
         return data;
     }
 
     /** The type of the event. */
     public NewEvent<T> type(String type) {
-        return member("event", "type", type);
+        return withMember("event", "type", type);
     }
 
     /**
@@ -50,7 +50,7 @@ public final class NewEvent<T> {
      * earlier ones with the same key.
      */
     public NewEvent<T> key(String key) {
-        return member("key", "key", key);
+        return withMember("key", "key", key);
     }
 
     /**
@@ -58,14 +58,14 @@ public final class NewEvent<T> {
      * all earlier ones of the room, so an event with a fixed id is appended at most once.
      */
     public NewEvent<T> streamId(String id) {
-        return member("stream_id", "id", id);
+        return withMember("stream_id", "id", id);
     }
 
     public NewEvent<T> header(String name, String value) {
         return new NewEvent<>(
                 data,
                 members,
-                with(headers, RoomArgumentChecks.named("name", name), Objects.requireNonNull(value, "value")),
+                with(headers, RoomArgumentChecks.requireNonEmpty("name", name), Objects.requireNonNull(value, "value")),
                 fields);
     }
 
@@ -75,17 +75,17 @@ public final class NewEvent<T> {
                 data,
                 members,
                 headers,
-                with(fields, RoomArgumentChecks.named("name", name), Objects.requireNonNull(value, "value")));
+                with(fields, RoomArgumentChecks.requireNonEmpty("name", name), Objects.requireNonNull(value, "value")));
     }
 
     /** Identifies the chain of events that this event belongs to. */
     public NewEvent<T> correlationId(String id) {
-        return member("correlation_id", "correlationId", id);
+        return withMember("correlation_id", "correlationId", id);
     }
 
     /** The id of the event that caused it. */
     public NewEvent<T> causationId(String id) {
-        return member("causation_id", "causationId", id);
+        return withMember("causation_id", "causationId", id);
     }
 
     /** Sets the given event as the cause, and copies its correlation id. */
@@ -95,27 +95,27 @@ public final class NewEvent<T> {
     }
 
     public NewEvent<T> requestId(String id) {
-        return member("request_id", "requestId", id);
+        return withMember("request_id", "requestId", id);
     }
 
     public NewEvent<T> userId(String id) {
-        return member("user_id", "userId", id);
+        return withMember("user_id", "userId", id);
     }
 
     public NewEvent<T> source(String source) {
-        return member("source", "source", source);
+        return withMember("source", "source", source);
     }
 
     public NewEvent<T> version(String version) {
-        return member("version", "version", version);
+        return withMember("version", "version", version);
     }
 
     /** The entity that the event belongs to. */
     public NewEvent<T> aggregate(String type, String id) {
-        return member("aggregate_type", "type", type).member("aggregate_id", "id", id);
+        return withMember("aggregate_type", "type", type).withMember("aggregate_id", "id", id);
     }
 
-    private NewEvent<T> member(String name, String argument, String value) {
+    private NewEvent<T> withMember(String name, String argument, String value) {
         return new NewEvent<>(data, with(members, name, Objects.requireNonNull(value, argument)), headers, fields);
     }
 

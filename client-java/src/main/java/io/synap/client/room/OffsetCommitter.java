@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * that was processed meanwhile. Thread-safe. At most one offset per partition waits.
  */
 final class OffsetCommitter {
-    /** Is notified when a commit is refused because the partitions now belong to another member. */
+    /** Receives the rejection of a commit, which happens when the partitions have been reassigned. */
     interface Owner {
         void refused(Throwable reason);
     }
@@ -26,21 +26,24 @@ final class OffsetCommitter {
     private final Owner owner;
 
     // Guarded by this.
-    private final Map<Integer, Long> waiting = new HashMap<>();
+    private final Map<Integer, Long> pendingOffsets = new HashMap<>();
     /** The last known committed offsets, by partition. */
     private final Map<Integer, @Nullable Long> committed = new HashMap<>();
-    /** For each partition, a number that stays the same while this member owns it without interruption. */
-    private final Map<Integer, Long> tenures = new HashMap<>();
+    /**
+     * The ownership epoch of each partition. It stays the same while this member owns the partition without
+     * interruption.
+     */
+    private final Map<Integer, Long> ownershipEpochs = new HashMap<>();
     /** The partitions whose start offset is not committed yet. */
     private final Set<Integer> starting = new HashSet<>();
 
-    private long lastTenure;
-    private @Nullable Assignment as;
+    private long lastOwnershipEpoch;
+    private @Nullable Assignment currentAssignment;
     private boolean committing;
-    /** Completes when the last commit that was sent is answered. */
-    private CompletableFuture<Void> answer = CompletableFuture.completedFuture(null);
-    /** The same for the next commit. */
-    private CompletableFuture<Void> nextAnswer = new CompletableFuture<>();
+    /** Completes when the response to the last sent commit arrives. */
+    private CompletableFuture<Void> commitFuture = CompletableFuture.completedFuture(null);
+    /** Completes when the response to the next commit arrives. */
+    private CompletableFuture<Void> nextCommitFuture = new CompletableFuture<>();
 
     OffsetCommitter(Groups groups, Owner owner) {
         this.groups = groups;
@@ -48,8 +51,8 @@ final class OffsetCommitter {
     }
 
     /** Stops sending until the next generation, because the server would refuse the commits. */
-    synchronized void hold() {
-        as = null;
+    synchronized void suspend() {
+        currentAssignment = null;
     }
 
     /**
@@ -58,30 +61,30 @@ final class OffsetCommitter {
      */
     void start(Assignment assignment, Set<Integer> continuing) {
         synchronized (this) {
-            as = assignment;
-            waiting.keySet().retainAll(continuing);
-            tenures.keySet().retainAll(continuing);
+            currentAssignment = assignment;
+            pendingOffsets.keySet().retainAll(continuing);
+            ownershipEpochs.keySet().retainAll(continuing);
             committed.keySet().retainAll(continuing);
             starting.retainAll(continuing);
             for (int partition : assignment.partitions()) {
                 if (!continuing.contains(partition)) {
-                    tenures.put(partition, ++lastTenure);
+                    ownershipEpochs.put(partition, ++lastOwnershipEpoch);
                 }
             }
         }
         send();
     }
 
-    /** Processing of a partition starts at the offset that the group has committed. */
+    /** Records the committed offset at which processing of a partition starts. */
     synchronized void started(int partition, @Nullable Long offset) {
         committed.put(partition, offset);
     }
 
     /** Adds the first offset of a partition to the next commit. The partition is {@link #starting} until a commit succeeds. */
     synchronized void addStart(int partition, long offset) {
-        if (tenures.containsKey(partition)) {
+        if (ownershipEpochs.containsKey(partition)) {
             starting.add(partition);
-            waiting.putIfAbsent(partition, offset);
+            pendingOffsets.putIfAbsent(partition, offset);
         }
     }
 
@@ -94,75 +97,74 @@ final class OffsetCommitter {
         return committed.containsKey(partition) && !Objects.equals(committed.get(partition), offset);
     }
 
-    void handled(int partition, long nextOffset) {
+    void markProcessed(int partition, long nextOffset) {
         synchronized (this) {
-            if (!tenures.containsKey(partition)) {
+            if (!ownershipEpochs.containsKey(partition)) {
                 return;
             }
-            waiting.merge(partition, nextOffset, Math::max);
+            pendingOffsets.merge(partition, nextOffset, Math::max);
         }
         send();
     }
 
     /** Sends the waiting offsets, for example after a failure. */
     void send() {
-        Assignment present;
+        Assignment assignment;
         Map<Integer, Long> offsets;
-        Map<Integer, Long> since;
+        Map<Integer, Long> epochsAtSend;
         synchronized (this) {
-            present = as;
-            if (committing || waiting.isEmpty() || present == null) {
+            assignment = currentAssignment;
+            if (committing || pendingOffsets.isEmpty() || assignment == null) {
                 return;
             }
             committing = true;
-            answer = nextAnswer;
-            nextAnswer = new CompletableFuture<>();
-            offsets = Map.copyOf(waiting);
-            waiting.clear();
-            since = Map.copyOf(tenures);
+            commitFuture = nextCommitFuture;
+            nextCommitFuture = new CompletableFuture<>();
+            offsets = Map.copyOf(pendingOffsets);
+            pendingOffsets.clear();
+            epochsAtSend = Map.copyOf(ownershipEpochs);
         }
-        CompletionStage<Void> answer = groups.commit(present, offsets);
-        var _ = answer.whenComplete((done, failure) -> {
-            OwnThreads.BACKGROUND.execute(() -> answered(offsets, since, failure));
+        CompletionStage<Void> commitFuture = groups.commit(assignment, offsets);
+        var _ = commitFuture.whenComplete((done, failure) -> {
+            OwnThreads.BACKGROUND.execute(() -> onCommitResponse(offsets, epochsAtSend, failure));
         });
     }
 
-    private void answered(Map<Integer, Long> offsets, Map<Integer, Long> since, @Nullable Throwable failure) {
+    private void onCommitResponse(Map<Integer, Long> offsets, Map<Integer, Long> epochsAtSend, @Nullable Throwable failure) {
         Throwable reason = failure == null ? null : Caller.cause(failure);
         CompletableFuture<Void> complete;
-        boolean more;
+        boolean hasPending;
         synchronized (this) {
             committing = false;
-            complete = answer;
+            complete = commitFuture;
             offsets.forEach((partition, offset) -> {
-                Long tenure = tenures.get(partition);
-                if (tenure == null || !tenure.equals(since.get(partition))) {
+                Long epoch = ownershipEpochs.get(partition);
+                if (epoch == null || !epoch.equals(epochsAtSend.get(partition))) {
                     return;
                 }
                 if (reason == null) {
                     committed.put(partition, offset);
                     starting.remove(partition);
                 } else {
-                    // The commit is repeated, in the next generation if that was the reason. Committing twice has no
-                    // further effect.
-                    waiting.merge(partition, offset, Math::max);
+                    // Retries the commit, in the next generation if the generation was stale. Commits are idempotent.
+                    pendingOffsets.merge(partition, offset, Math::max);
                 }
             });
-            more = reason == null && !waiting.isEmpty();
+            hasPending = reason == null && !pendingOffsets.isEmpty();
         }
         complete.complete(null);
         if (reason instanceof RejectedException) {
             owner.refused(reason);
-        } else if (more) {
+        } else if (hasPending) {
             send();
         }
     }
 
     /**
-     * Completes when the commit of everything processed before this call is answered, successfully or not. Later
-     * offsets do not delay it.
+     * Completes when the commit that covers everything processed so far has succeeded or failed. Later offsets do not
+     * delay it.
      */
-    synchronized CompletionStage<Void> answer() {
-        return (waiting.isEmpty() || as == null ? answer : nextAnswer).minimalCompletionStage();
+    synchronized CompletionStage<Void> commitCompletion() {
+        return (pendingOffsets.isEmpty() || currentAssignment == null ? commitFuture : nextCommitFuture).minimalCompletionStage();
     }
 }

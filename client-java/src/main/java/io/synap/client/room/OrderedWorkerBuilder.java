@@ -38,8 +38,8 @@ public final class OrderedWorkerBuilder<T> {
     int concurrency = 1024;
     int attemptsMax = Integer.MAX_VALUE;
     int buffer = 256;
-    Duration pauseMin = Duration.ofMillis(100);
-    Duration pauseMax = Duration.ofSeconds(10);
+    Duration backoffMin = Duration.ofMillis(100);
+    Duration backoffMax = Duration.ofSeconds(10);
     Duration grace = Duration.ofSeconds(30);
     Optional<Duration> sessionTimeout = Optional.empty();
     WorkerListener listener = WorkerListener.logging();
@@ -56,7 +56,7 @@ public final class OrderedWorkerBuilder<T> {
      * Default: a unique name.
      */
     public OrderedWorkerBuilder<T> member(String name) {
-        member = RoomArgumentChecks.named("name", name);
+        member = RoomArgumentChecks.requireNonEmpty("name", name);
         return this;
     }
 
@@ -77,26 +77,24 @@ public final class OrderedWorkerBuilder<T> {
     }
 
     /** After this many failures an event is skipped. Default: never. */
-    public OrderedWorkerBuilder<T> attempts(int most) {
-        attemptsMax = RoomArgumentChecks.positive("most", most);
+    public OrderedWorkerBuilder<T> attempts(int max) {
+        attemptsMax = RoomArgumentChecks.positive("max", max);
         return this;
     }
 
-    /**
-     * The pauses between attempts: the first one, which doubles each time, and the longest. Default: 0.1 to 10 seconds.
-     */
-    public OrderedWorkerBuilder<T> backoff(Duration least, Duration most) {
-        RoomArgumentChecks.someMillis("least", least);
-        RoomArgumentChecks.someMillis("most", most);
-        pauseMin = least;
-        pauseMax = most;
+    /** Sets the minimum and maximum of the exponential backoff between attempts. Default: 0.1 to 10 seconds. */
+    public OrderedWorkerBuilder<T> backoff(Duration min, Duration max) {
+        RoomArgumentChecks.positiveMillis("min", min);
+        RoomArgumentChecks.positiveMillis("max", max);
+        backoffMin = min;
+        backoffMax = max;
         return this;
     }
 
     /** After this time without a heartbeat the group removes this member. Default: the group's setting. */
-    public OrderedWorkerBuilder<T> sessionTimeout(Duration longest) {
-        RoomArgumentChecks.someMillis("longest", longest);
-        sessionTimeout = Optional.of(longest);
+    public OrderedWorkerBuilder<T> sessionTimeout(Duration timeout) {
+        RoomArgumentChecks.positiveMillis("timeout", timeout);
+        sessionTimeout = Optional.of(timeout);
         return this;
     }
 
@@ -107,15 +105,15 @@ public final class OrderedWorkerBuilder<T> {
     }
 
     /** The handlers' grace period when the worker closes or a partition is revoked. Default: 30 seconds. */
-    public OrderedWorkerBuilder<T> grace(Duration most) {
-        RoomArgumentChecks.millis("most", most);
-        grace = most;
+    public OrderedWorkerBuilder<T> grace(Duration max) {
+        RoomArgumentChecks.millis("max", max);
+        grace = max;
         return this;
     }
 
-    /** Is notified of failures. Default: a listener that writes them to the log. */
-    public OrderedWorkerBuilder<T> listener(WorkerListener told) {
-        listener = GuardedListener.of(Objects.requireNonNull(told, "told"));
+    /** Sets the listener that is notified of failures. The default listener logs them. */
+    public OrderedWorkerBuilder<T> listener(WorkerListener workerListener) {
+        listener = GuardedListener.of(Objects.requireNonNull(workerListener, "workerListener"));
         return this;
     }
 

@@ -30,14 +30,14 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     private final int partition;
     private final Handler<RoomEvent<T>> handler;
     private final RoomEventDecoder<T> events;
-    private final Backoff pauses;
+    private final Backoff backoff;
     private final int attemptsMax;
 
     // Guarded by this.
     private Flow.@Nullable Subscription subscription;
-    private @Nullable Thread busy;
+    private @Nullable Thread handlerThread;
     private boolean stopped;
-    /** When the handler of a stopped run is interrupted. */
+    /** The end of the grace period after a stop, when the handler is interrupted. */
     private long deadlineNanos;
     /**
      * The worker no longer waits for the handler. The partition may belong to another member, so nothing is committed.
@@ -55,20 +55,20 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         this.partition = partition;
         this.handler = handler;
         this.events = options.events;
-        this.pauses = new Backoff(options.pauseMin, options.pauseMax, new SplittableRandom(System.nanoTime()));
+        this.backoff = new Backoff(options.backoffMin, options.backoffMax, new SplittableRandom(System.nanoTime()));
         this.attemptsMax = options.attemptsMax;
     }
 
     @Override
     public void onSubscribe(Flow.Subscription opened) {
-        boolean unwanted;
+        boolean shouldCancel;
         synchronized (this) {
-            unwanted = stopped || subscription != null;
-            if (!unwanted) {
+            shouldCancel = stopped || subscription != null;
+            if (!shouldCancel) {
                 subscription = opened;
             }
         }
-        if (unwanted) {
+        if (shouldCancel) {
             opened.cancel();
         } else {
             // The publisher's buffer limits the events: the next one arrives after onNext returns.
@@ -97,40 +97,40 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         if (stopped) {
             return false;
         }
-        busy = Thread.currentThread();
+        handlerThread = Thread.currentThread();
         return true;
     }
 
     private void end() {
         synchronized (this) {
-            busy = null;
+            handlerThread = null;
             if (!stopped) {
                 return;
             }
-            // An interruption was only for the handler.
+            // Clears the interrupt flag, which was meant only for the handler.
             var _ = Thread.interrupted();
         }
         worker.wakeUp();
     }
 
-    /** Processes an event until it succeeds or is skipped; false if the run stopped before. */
+    /** Retries an event until it succeeds or is skipped. Returns false if the processor stopped first. */
     private boolean handle(RoomEvent<byte[]> raw) {
         RoomEvent<T> event;
         try {
             event = events.read(raw);
         } catch (SynapClientException e) {
-            // It will never be readable, and later events wait for it.
+            // Skips the undecodable event, which would otherwise block the partition forever.
             worker.failed(raw, e);
             return true;
         }
         for (int attempt = 1; ; attempt++) {
             Throwable failure = attempt(event);
             if (failure == null) {
-                pauses.reset();
+                backoff.reset();
                 return true;
             }
             if (failure instanceof NotOwnedException) {
-                giveUp(failure);
+                abort(failure);
                 return false;
             }
             if (isStopped()) {
@@ -138,10 +138,10 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
             }
             worker.failed(event, failure);
             if (failure instanceof PermanentFailureException || attempt >= attemptsMax) {
-                pauses.reset();
+                backoff.reset();
                 return true;
             }
-            if (!pause(pauses.next())) {
+            if (!pause(backoff.next())) {
                 return false;
             }
         }
@@ -149,43 +149,45 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     private @Nullable Throwable attempt(RoomEvent<T> event) {
         try {
-            worker.enter();
+            worker.acquireHandlerPermit();
             try {
                 if (!worker.owns(partition)) {
                     return new NotOwnedException();
                 }
                 var _ = handler.handle(List.of(event));
             } finally {
-                worker.leave();
+                worker.releaseHandlerPermit();
             }
             return null;
         } catch (Throwable e) {
-            // The event is tried again after any exception, even an interruption, unless the run is stopped.
+            // Any exception, even an interrupt, leads to a retry unless the processor is stopped.
             return e;
         }
     }
 
     private synchronized boolean pause(Duration length) {
         long end = System.nanoTime() + length.toNanos();
-        long left = length.toNanos();
+        long remainingNanos = length.toNanos();
         try {
-            while (!stopped && left > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-                left = end - System.nanoTime();
+            while (!stopped && remainingNanos > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+                remainingNanos = end - System.nanoTime();
             }
         } catch (InterruptedException e) {
-            // The pause ends early if the run stops.
+            // The backoff ends early if the processor stops.
             return !stopped;
         }
         return !stopped;
     }
 
-    /** Ends the run. If the member still owns the partition, a new run starts at the committed offset. */
-    private void giveUp(Throwable why) {
+    /**
+     * Aborts this processor. If the member still owns the partition, another processor starts at the committed offset.
+     */
+    private void abort(Throwable cause) {
         Flow.Subscription open;
         synchronized (this) {
             stopped = true;
-            reason = why;
+            reason = cause;
             open = subscription;
         }
         if (open != null) {
@@ -214,8 +216,8 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         return partition;
     }
 
-    /** Whether the subscription has ended, so a new run is needed. */
-    synchronized boolean isOver() {
+    /** Whether the subscription has ended, so that this processor must be replaced. */
+    synchronized boolean isTerminated() {
         return reason != null;
     }
 
@@ -225,7 +227,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     }
 
     synchronized boolean isBusy() {
-        return busy != null;
+        return handlerThread != null;
     }
 
     /**
@@ -252,15 +254,15 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
      * Whether no handler is running, or the worker no longer waits for it. When its time is over, the handler is
      * interrupted.
      */
-    synchronized boolean hasEnded(boolean hurried) {
-        if (busy != null && (hurried || deadlineNanos - System.nanoTime() <= 0)) {
+    synchronized boolean hasEnded(boolean forceStop) {
+        if (handlerThread != null && (forceStop || deadlineNanos - System.nanoTime() <= 0)) {
             abandoned = true;
             interrupt();
         }
-        return busy == null || (abandoned && deadlineNanos - System.nanoTime() <= 0) || hurried;
+        return handlerThread == null || (abandoned && deadlineNanos - System.nanoTime() <= 0) || forceStop;
     }
 
-    /** The event in progress is not committed. */
+    /** Prevents the event in progress from being committed. */
     synchronized void abandon() {
         abandoned = true;
     }
@@ -270,7 +272,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     }
 
     synchronized void interrupt() {
-        Thread handling = busy;
+        Thread handling = handlerThread;
         if (handling != null && !handling.equals(Thread.currentThread())) {
             handling.interrupt();
         }
@@ -278,6 +280,6 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** Whether the calling thread is the one that runs the handler. */
     synchronized boolean isHandlerThread() {
-        return Thread.currentThread().equals(busy);
+        return Thread.currentThread().equals(handlerThread);
     }
 }

@@ -31,11 +31,11 @@ public record ReadOptions(From from, int limit, Duration waitFor, boolean backwa
         return new ReadOptions(from, 100, Duration.ZERO, true);
     }
 
-    public ReadOptions limit(int most) {
-        return new ReadOptions(from, most, waitFor, backwards);
+    public ReadOptions limit(int maxEvents) {
+        return new ReadOptions(from, maxEvents, waitFor, backwards);
     }
 
-    public ReadOptions waitFor(Duration most) {
-        return new ReadOptions(from, limit, most, backwards);
+    public ReadOptions waitFor(Duration timeout) {
+        return new ReadOptions(from, limit, timeout, backwards);
     }
 }

@@ -7,7 +7,7 @@ import java.util.Objects;
 final class RoomArgumentChecks {
     private RoomArgumentChecks() {}
 
-    static String named(String name, String text) {
+    static String requireNonEmpty(String name, String text) {
         Objects.requireNonNull(text, name);
         if (text.isEmpty()) {
             throw new IllegalArgumentException(name + " must not be empty");
@@ -43,7 +43,7 @@ final class RoomArgumentChecks {
     }
 
     /** Converts to milliseconds, at least 1. */
-    static long someMillis(String name, Duration duration) {
+    static long positiveMillis(String name, Duration duration) {
         long millis = millis(name, duration);
         if (millis < 1) {
             throw new IllegalArgumentException(name + " must be at least 1 millisecond, but is " + duration);

@@ -77,9 +77,9 @@ final class RoomEventDecoder<T> {
         if (object.isNull()) {
             return Map.of();
         }
-        if (object instanceof Value.Text(var something)) {
-            // Another program wrote something else into this field.
-            return Map.of("", something);
+        if (object instanceof Value.Text(var plainText)) {
+            // Another client stored plain text instead of an object in this field.
+            return Map.of("", plainText);
         }
         Map<String, String> texts = new LinkedHashMap<>();
         object.members().forEach((name, value) -> value.textIfAny().ifPresent(text -> texts.put(name, text)));

@@ -3,9 +3,9 @@ package io.synap.client.room;
 import io.synap.client.wire.Value;
 
 /**
- * Where the events of a room are at one moment. The two sizes add up to {@link RoomInfo#bytes}. Immutable.
+ * A room's size in memory and on disk. The two sizes add up to {@link RoomInfo#bytes}. Immutable.
  *
- * @param memoryBytesMax the setting {@code memory_bytes}; 0 if the room seals no events
+ * @param memoryBytesMax the setting {@code memory_bytes}; 0 if the room moves no events to disk
  * @param memoryBytes the size of the events in memory
  * @param sealedBytes the size of the events on disk, before compression
  */

@@ -23,17 +23,17 @@ public record RoomSettings(
         return UNCHANGED;
     }
 
-    public RoomSettings keepEvents(long most) {
-        return new RoomSettings(Optional.of(RoomArgumentChecks.notNegative("most", most)), bytes, age, compacted);
+    public RoomSettings keepEvents(long max) {
+        return new RoomSettings(Optional.of(RoomArgumentChecks.notNegative("max", max)), bytes, age, compacted);
     }
 
-    public RoomSettings keepBytes(long most) {
-        return new RoomSettings(events, Optional.of(RoomArgumentChecks.notNegative("most", most)), age, compacted);
+    public RoomSettings keepBytes(long max) {
+        return new RoomSettings(events, Optional.of(RoomArgumentChecks.notNegative("max", max)), age, compacted);
     }
 
-    public RoomSettings keepFor(Duration longest) {
-        RoomArgumentChecks.millis("longest", longest);
-        return new RoomSettings(events, bytes, Optional.of(longest), compacted);
+    public RoomSettings keepFor(Duration maxAge) {
+        RoomArgumentChecks.millis("maxAge", maxAge);
+        return new RoomSettings(events, bytes, Optional.of(maxAge), compacted);
     }
 
     public RoomSettings compactByKey(boolean compact) {
@@ -51,9 +51,9 @@ public record RoomSettings(
     }
 
     private Arguments addWith(Arguments arguments, Arguments retention) {
-        events.ifPresent(most -> retention.integer("count", most));
-        bytes.ifPresent(most -> retention.integer("bytes", most));
-        age.ifPresent(longest -> retention.integer("age_ms", longest.toMillis()));
+        events.ifPresent(max -> retention.integer("count", max));
+        bytes.ifPresent(max -> retention.integer("bytes", max));
+        age.ifPresent(maxAge -> retention.integer("age_ms", maxAge.toMillis()));
         if (retention.size() > 0) {
             arguments.object("retention", retention);
         }

@@ -63,14 +63,14 @@ public final class Rooms<T> {
      */
     public SharedGroup<T> group(String room, String group) {
         return new SharedGroup<>(
-                caller, executor, codec, of(room).text("group", RoomArgumentChecks.named("group", group)));
+                caller, executor, codec, roomArguments(room).text("group", RoomArgumentChecks.requireNonEmpty("group", group)));
     }
 
     /** The shared groups of a room, ordered by name, read page by page. */
     public PagePublisher<SharedGroupInfo> groups(String room) {
-        Arguments given = of(room).integer("limit", LIST_LIMIT);
+        Arguments baseArguments = roomArguments(room).integer("limit", LIST_LIMIT);
         return new PagePublisher<>(executor, from -> {
-            Arguments arguments = given.copy();
+            Arguments arguments = baseArguments.copy();
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
             return caller.call(ClientRoomCommands.SHARED_LIST, arguments, payload -> {
                 Value page = payload.tree();
@@ -92,7 +92,7 @@ public final class Rooms<T> {
                 new Groups(caller),
                 new Rooms<>(caller, executor, Codec.bytes()),
                 events,
-                RoomArgumentChecks.named("group", group));
+                RoomArgumentChecks.requireNonEmpty("group", group));
     }
 
     /** Creates a room. Fails with ROOM_EXISTS if it exists. */
@@ -101,7 +101,7 @@ public final class Rooms<T> {
     }
 
     public CompletionStage<Void> create(String room, RoomSettings settings) {
-        return caller.call(ClientRoomCommands.CREATE, settings.addTo(of(room)), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.CREATE, settings.addTo(roomArguments(room)), ClientRoomCommands.DONE);
     }
 
     /**
@@ -110,7 +110,7 @@ public final class Rooms<T> {
      * @param memoryBytes see {@link #getOrCreate(String, RoomSettings, long)}
      */
     public CompletionStage<Void> create(String room, RoomSettings settings, long memoryBytes) {
-        return caller.call(ClientRoomCommands.CREATE, settings.addTo(of(room), memoryBytes), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.CREATE, settings.addTo(roomArguments(room), memoryBytes), ClientRoomCommands.DONE);
     }
 
     /** Creates a room if it does not exist; returns whether it was created. */
@@ -120,7 +120,7 @@ public final class Rooms<T> {
 
     /** Creates a room, or changes the settings of an existing one; returns whether it was created. */
     public CompletionStage<Boolean> getOrCreate(String room, RoomSettings settings) {
-        return getOrCreate(settings.addTo(of(room)));
+        return getOrCreate(settings.addTo(roomArguments(room)));
     }
 
     /**
@@ -130,7 +130,7 @@ public final class Rooms<T> {
      *     events are sealed.
      */
     public CompletionStage<Boolean> getOrCreate(String room, RoomSettings settings, long memoryBytes) {
-        return getOrCreate(settings.addTo(of(room), memoryBytes));
+        return getOrCreate(settings.addTo(roomArguments(room), memoryBytes));
     }
 
     private CompletionStage<Boolean> getOrCreate(Arguments arguments) {
@@ -142,17 +142,17 @@ public final class Rooms<T> {
 
     /** The size of a room in memory and on disk. */
     public CompletionStage<RoomHistory> history(String room) {
-        return caller.call(ClientRoomCommands.INFO, of(room), payload -> RoomHistory.read(payload.tree()));
+        return caller.call(ClientRoomCommands.INFO, roomArguments(room), payload -> RoomHistory.read(payload.tree()));
     }
 
     /** Deletes a room with its events and groups. Fails with ROOM_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String room) {
-        return caller.call(ClientRoomCommands.DELETE, of(room), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.DELETE, roomArguments(room), ClientRoomCommands.DONE);
     }
 
     /** As {@link #delete}, also for an internal room of the server. */
     public CompletionStage<Void> forceDelete(String room) {
-        return caller.call(ClientRoomCommands.DELETE, of(room).flag("force", true), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.DELETE, roomArguments(room).flag("force", true), ClientRoomCommands.DONE);
     }
 
     /** The rooms whose names start with this prefix, read page by page. */
@@ -176,11 +176,11 @@ public final class Rooms<T> {
     }
 
     public CompletionStage<RoomInfo> info(String room) {
-        return caller.call(ClientRoomCommands.INFO, of(room), payload -> RoomInfo.read(payload.tree()));
+        return caller.call(ClientRoomCommands.INFO, roomArguments(room), payload -> RoomInfo.read(payload.tree()));
     }
 
     public CompletionStage<RoomStats> stats(String room) {
-        return caller.call(ClientRoomCommands.STATS, of(room), payload -> RoomStats.read(payload.tree()));
+        return caller.call(ClientRoomCommands.STATS, roomArguments(room), payload -> RoomStats.read(payload.tree()));
     }
 
     /** Publishes an event that contains only data. */
@@ -191,20 +191,20 @@ public final class Rooms<T> {
     public CompletionStage<PublishedEvent> publish(String room, NewEvent<T> event) {
         return caller.call(
                 ClientRoomCommands.PUBLISH,
-                event.addTo(of(room), codec),
+                event.addTo(roomArguments(room), codec),
                 payload -> PublishedEvent.read(room, payload.tree()));
     }
 
     /** Publishes several events, all or none. The server limits their number; default: 1,000. */
-    public CompletionStage<List<PublishedEvent>> publishAll(String room, List<NewEvent<T>> all) {
-        if (all.isEmpty()) {
+    public CompletionStage<List<PublishedEvent>> publishAll(String room, List<NewEvent<T>> newEvents) {
+        if (newEvents.isEmpty()) {
             throw new IllegalArgumentException("the list of events is empty");
         }
         List<Arguments> encoded =
-                all.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
+                newEvents.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
         return caller.call(
                 ClientRoomCommands.PUBLISH_ALL,
-                of(room).objects("events", encoded),
+                roomArguments(room).objects("events", encoded),
                 payload -> RoomResponseDecoder.list(
                         payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
     }
@@ -215,12 +215,12 @@ public final class Rooms<T> {
     }
 
     public CompletionStage<EventPage<T>> read(String room, ReadOptions options) {
-        Arguments arguments = of(room).integer("limit", options.limit());
-        String place = options.from().place();
-        if (place.equals("next")) {
+        Arguments arguments = roomArguments(room).integer("limit", options.limit());
+        String position = options.from().place();
+        if (position.equals("next")) {
             throw new IllegalArgumentException("a page can start at first, last, an offset, a stream id or a time");
         }
-        arguments.text("from", place);
+        arguments.text("from", position);
         if (options.backwards()) {
             arguments.flag("reverse", true);
         }
@@ -243,7 +243,7 @@ public final class Rooms<T> {
     public CompletionStage<RoomEvent<T>> get(String room, long offset) {
         return caller.call(
                 ClientRoomCommands.GET,
-                of(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
+                roomArguments(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 payload -> events.read(payload.tree()));
     }
 
@@ -251,7 +251,7 @@ public final class Rooms<T> {
     public CompletionStage<Void> remove(String room, long offset) {
         return caller.call(
                 ClientRoomCommands.REMOVE,
-                of(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
+                roomArguments(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 ClientRoomCommands.DONE);
     }
 
@@ -259,22 +259,22 @@ public final class Rooms<T> {
     public CompletionStage<Long> trim(String room, Trim trim) {
         return caller.call(
                 ClientRoomCommands.TRIM,
-                trim.addTo(of(room)),
+                trim.addTo(roomArguments(room)),
                 payload -> payload.get("removed").tree().integer());
     }
 
     /** The events of all rooms with this correlation id, read page by page; each page is ordered by time. */
     public PagePublisher<RoomEvent<T>> correlated(String correlationId) {
-        RoomArgumentChecks.named("correlationId", correlationId);
-        return chain(ClientRoomCommands.CORRELATED, "correlation_id", correlationId);
+        RoomArgumentChecks.requireNonEmpty("correlationId", correlationId);
+        return pagedEvents(ClientRoomCommands.CORRELATED, "correlation_id", correlationId);
     }
 
     /** The events that the event with this id caused, directly or indirectly. Each one follows its cause. */
     public PagePublisher<RoomEvent<T>> descendants(String eventId) {
-        return chain(ClientRoomCommands.DESCENDANTS, "id", RoomArgumentChecks.named("eventId", eventId));
+        return pagedEvents(ClientRoomCommands.DESCENDANTS, "id", RoomArgumentChecks.requireNonEmpty("eventId", eventId));
     }
 
-    private PagePublisher<RoomEvent<T>> chain(Command command, String name, String value) {
+    private PagePublisher<RoomEvent<T>> pagedEvents(Command command, String name, String value) {
         return new PagePublisher<>(executor, from -> {
             Arguments arguments = Arguments.none().text(name, value).integer("limit", LIST_LIMIT);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
@@ -300,13 +300,13 @@ public final class Rooms<T> {
                 caller.transport(),
                 executor,
                 ClientRoomCommands.FOLLOW,
-                options.arguments(RoomArgumentChecks.named("room", room)),
+                options.arguments(RoomArgumentChecks.requireNonEmpty("room", room)),
                 options.buffer(),
                 options.from().cursor(),
                 new RoomItemDecoder<>(events));
     }
 
-    private static Arguments of(String room) {
-        return Arguments.none().text("room", RoomArgumentChecks.named("room", room));
+    private static Arguments roomArguments(String room) {
+        return Arguments.none().text("room", RoomArgumentChecks.requireNonEmpty("room", room));
     }
 }

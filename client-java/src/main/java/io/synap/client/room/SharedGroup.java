@@ -48,13 +48,13 @@ public final class SharedGroup<T> {
     private final Caller caller;
     private final Executor executor;
     private final RoomEventDecoder<T> events;
-    private final Arguments name;
+    private final Arguments groupArguments;
 
-    SharedGroup(Caller caller, Executor executor, Codec<T> codec, Arguments name) {
+    SharedGroup(Caller caller, Executor executor, Codec<T> codec, Arguments groupArguments) {
         this.caller = caller;
         this.executor = executor;
         this.events = new RoomEventDecoder<>(codec);
-        this.name = name;
+        this.groupArguments = groupArguments;
     }
 
     /** The blocking version. */
@@ -70,25 +70,25 @@ public final class SharedGroup<T> {
         if (from.cursor().isPresent()) {
             throw new IllegalArgumentException("a group can start at an offset, a stream id or a time");
         }
-        String place = from.place().equals("next") ? "last" : from.place();
+        String position = from.place().equals("next") ? "last" : from.place();
         return caller.call(
                 Command.once(ClientRoomCommands.SHARED_CREATE.name()),
-                settings.addTo(name.copy()).text("from", place),
+                settings.addTo(groupArguments.copy()).text("from", position),
                 SharedGroup::info);
     }
 
     /** Creates the group, starting with the first event, or changes the settings of an existing one. */
     public CompletionStage<SharedGroupInfo> configure(SharedGroupSettings settings) {
-        return caller.call(ClientRoomCommands.SHARED_CREATE, settings.addTo(name.copy()), SharedGroup::info);
+        return caller.call(ClientRoomCommands.SHARED_CREATE, settings.addTo(groupArguments.copy()), SharedGroup::info);
     }
 
     public CompletionStage<SharedGroupInfo> info() {
-        return caller.call(ClientRoomCommands.SHARED, name, SharedGroup::info);
+        return caller.call(ClientRoomCommands.SHARED, groupArguments, SharedGroup::info);
     }
 
     /** Removes the group. Fails with GROUP_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete() {
-        return caller.call(ClientRoomCommands.SHARED_DELETE, name, ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.SHARED_DELETE, groupArguments, ClientRoomCommands.DONE);
     }
 
     private static SharedGroupInfo info(WireValue payload) {
@@ -96,41 +96,41 @@ public final class SharedGroup<T> {
     }
 
     /**
-     * Receives events. An event that the codec cannot decode is rejected and becomes a dead letter at once.
+     * Receives events. An event that the codec cannot decode is dead-lettered immediately.
      *
-     * @param most the maximum number of events
+     * @param maxEvents the maximum number of events
      * @param wait how long to wait for the first event; zero for no waiting
      */
-    public CompletionStage<List<GroupDelivery<T>>> receive(String consumer, int most, Duration wait) {
-        return receive(consumer, most, wait, Optional.empty());
+    public CompletionStage<List<GroupDelivery<T>>> receive(String consumer, int maxEvents, Duration wait) {
+        return receive(consumer, maxEvents, wait, Optional.empty());
     }
 
     /**
      * @param lease overrides the group's lease
      */
     public CompletionStage<List<GroupDelivery<T>>> receive(
-            String consumer, int most, Duration wait, Optional<Duration> lease) {
-        return receive(consumer, most, wait, lease, SharedGroup::logUnreadable);
+            String consumer, int maxEvents, Duration wait, Optional<Duration> lease) {
+        return receive(consumer, maxEvents, wait, lease, SharedGroup::logUnreadable);
     }
 
     private CompletionStage<List<GroupDelivery<T>>> receive(
-            String consumer, int most, Duration wait, Optional<Duration> lease, Unreadable unreadable) {
-        Arguments arguments = name.copy()
-                .text("consumer", RoomArgumentChecks.named("consumer", consumer))
-                .integer("limit", RoomArgumentChecks.positive("most", most))
+            String consumer, int maxEvents, Duration wait, Optional<Duration> lease, Unreadable unreadable) {
+        Arguments arguments = groupArguments.copy()
+                .text("consumer", RoomArgumentChecks.requireNonEmpty("consumer", consumer))
+                .integer("limit", RoomArgumentChecks.positive("maxEvents", maxEvents))
                 .integer("wait_ms", RoomArgumentChecks.millis("wait", wait));
-        lease.ifPresent(length -> arguments.integer("lease_ms", RoomArgumentChecks.someMillis("lease", length)));
+        lease.ifPresent(length -> arguments.integer("lease_ms", RoomArgumentChecks.positiveMillis("lease", length)));
         return caller.take(
                 ClientRoomCommands.RECEIVE,
                 arguments,
                 wait,
-                payload -> readable(payload.tree().get("data"), unreadable),
-                late -> late.isEmpty() ? Caller.NOTHING_TAKEN : releaseAll(receipts(late)));
+                payload -> decodeOrReject(payload.tree().get("data"), unreadable),
+                lateDeliveries -> lateDeliveries.isEmpty() ? Caller.NOTHING_TAKEN : releaseAll(receipts(lateDeliveries)));
     }
 
-    /** Returns events that no handler has processed, so that these deliveries do not count as failures. */
+    /** Releases events that no handler has processed, so that these deliveries do not count as failures. */
     CompletionStage<List<Settled>> releaseAll(Collection<String> receipts) {
-        return several(ClientRoomCommands.NACK, name.copy().flag("release", true), receipts);
+        return settleAll(ClientRoomCommands.NACK, groupArguments.copy().flag("release", true), receipts);
     }
 
     /**
@@ -145,7 +145,7 @@ public final class SharedGroup<T> {
         LOG.log(System.Logger.Level.WARNING, "an event is rejected: {0}", reason.toString());
     }
 
-    private List<GroupDelivery<T>> readable(Value data, Unreadable unreadable) {
+    private List<GroupDelivery<T>> decodeOrReject(Value data, Unreadable unreadable) {
         List<GroupDelivery<T>> readable = new ArrayList<>();
         for (Value each : data.elements()) {
             GroupDelivery<byte[]> raw = delivery(each);
@@ -154,7 +154,7 @@ public final class SharedGroup<T> {
                         events.read(raw.event()), raw.receipt(), raw.deliveryCount(), raw.leaseDeadline()));
             } catch (SynapClientException e) {
                 // If this fails, the event is delivered again and is rejected then.
-                var _ = rejectAll(List.of(raw.receipt()), EventNack.shortened(e.toString()));
+                var _ = rejectAll(List.of(raw.receipt()), EventNack.truncate(e.toString()));
                 unreadable.rejected(raw, e);
             }
         }
@@ -178,11 +178,11 @@ public final class SharedGroup<T> {
     }
 
     Flow.Publisher<GroupDelivery<T>> consume(String consumer, Optional<Duration> lease, Unreadable unreadable) {
-        RoomArgumentChecks.named("consumer", consumer);
+        RoomArgumentChecks.requireNonEmpty("consumer", consumer);
         PullSource<GroupDelivery<T>> source = new PullSource<>() {
             @Override
-            public CompletionStage<List<GroupDelivery<T>>> pull(int most) {
-                return receive(consumer, most, PULL_WAIT, lease, unreadable);
+            public CompletionStage<List<GroupDelivery<T>>> pull(int maxEvents) {
+                return receive(consumer, maxEvents, PULL_WAIT, lease, unreadable);
             }
 
             @Override
@@ -205,47 +205,47 @@ public final class SharedGroup<T> {
 
     /** Acknowledges an event. Fails with LEASE_LOST if it may have been delivered to another consumer. */
     public CompletionStage<Void> ack(GroupDelivery<T> delivery) {
-        return one(ClientRoomCommands.ACK, name.copy(), delivery);
+        return settleOne(ClientRoomCommands.ACK, groupArguments.copy(), delivery);
     }
 
     public CompletionStage<List<Settled>> ackAll(Collection<String> receipts) {
-        return several(ClientRoomCommands.ACK, name.copy(), receipts);
+        return settleAll(ClientRoomCommands.ACK, groupArguments.copy(), receipts);
     }
 
-    /** Gives an event back, to be delivered again at once, after a delay, or after a growing delay. */
-    public CompletionStage<Void> nack(GroupDelivery<T> delivery, EventNack how) {
-        return one(ClientRoomCommands.NACK, how.addTo(name.copy()), delivery);
+    /** Requeues an event for redelivery: immediately, after a delay, or with exponential backoff. */
+    public CompletionStage<Void> nack(GroupDelivery<T> delivery, EventNack nackOptions) {
+        return settleOne(ClientRoomCommands.NACK, nackOptions.addTo(groupArguments.copy()), delivery);
     }
 
-    public CompletionStage<List<Settled>> nackAll(Collection<String> receipts, EventNack how) {
-        return several(ClientRoomCommands.NACK, how.addTo(name.copy()), receipts);
+    public CompletionStage<List<Settled>> nackAll(Collection<String> receipts, EventNack nackOptions) {
+        return settleAll(ClientRoomCommands.NACK, nackOptions.addTo(groupArguments.copy()), receipts);
     }
 
     /** Makes an event a dead letter. */
     public CompletionStage<Void> reject(GroupDelivery<T> delivery, String error) {
-        return one(ClientRoomCommands.REJECT, name.copy().text("error", Utf8Text.wellFormed(error)), delivery);
+        return settleOne(ClientRoomCommands.REJECT, groupArguments.copy().text("error", Utf8Text.wellFormed(error)), delivery);
     }
 
     public CompletionStage<List<Settled>> rejectAll(Collection<String> receipts, String error) {
-        return several(ClientRoomCommands.REJECT, name.copy().text("error", Utf8Text.wellFormed(error)), receipts);
+        return settleAll(ClientRoomCommands.REJECT, groupArguments.copy().text("error", Utf8Text.wellFormed(error)), receipts);
     }
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(GroupDelivery<T> delivery, Duration lease) {
-        return one(
+        return settleOne(
                 ClientRoomCommands.EXTEND,
-                name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)),
+                groupArguments.copy().integer("lease_ms", RoomArgumentChecks.positiveMillis("lease", lease)),
                 delivery);
     }
 
     public CompletionStage<List<Settled>> extendAll(Collection<String> receipts, Duration lease) {
-        return several(
+        return settleAll(
                 ClientRoomCommands.EXTEND,
-                name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)),
+                groupArguments.copy().integer("lease_ms", RoomArgumentChecks.positiveMillis("lease", lease)),
                 receipts);
     }
 
-    private CompletionStage<Void> one(Command command, Arguments arguments, GroupDelivery<T> delivery) {
+    private CompletionStage<Void> settleOne(Command command, Arguments arguments, GroupDelivery<T> delivery) {
         return caller.call(command, arguments.texts("receipts", List.of(delivery.receipt())), SharedGroup::oneResult);
     }
 
@@ -259,7 +259,7 @@ public final class SharedGroup<T> {
         return null;
     }
 
-    private CompletionStage<List<Settled>> several(Command command, Arguments arguments, Collection<String> receipts) {
+    private CompletionStage<List<Settled>> settleAll(Command command, Arguments arguments, Collection<String> receipts) {
         if (receipts.isEmpty()) {
             throw new IllegalArgumentException("the list of receipts is empty");
         }
@@ -278,24 +278,24 @@ public final class SharedGroup<T> {
 
     /** The events that were delivered and are not acknowledged, ordered by offset, read page by page. */
     public PagePublisher<PendingEvent> pending() {
-        return list(ClientRoomCommands.PENDING, name);
+        return list(ClientRoomCommands.PENDING, groupArguments);
     }
 
-    /** The same for one consumer. Fails with CONSUMER_NOT_FOUND if it never received an event. */
+    /** Lists the pending events of one consumer. Fails with CONSUMER_NOT_FOUND if it never received an event. */
     public PagePublisher<PendingEvent> pending(String consumer) {
         return list(
                 ClientRoomCommands.PENDING,
-                name.copy().text("consumer", RoomArgumentChecks.named("consumer", consumer)));
+                groupArguments.copy().text("consumer", RoomArgumentChecks.requireNonEmpty("consumer", consumer)));
     }
 
     /** The dead letters with their history, ordered by offset, read page by page. */
     public PagePublisher<PendingEvent> deadLetters() {
-        return list(ClientRoomCommands.DEAD, name);
+        return list(ClientRoomCommands.DEAD, groupArguments);
     }
 
-    private PagePublisher<PendingEvent> list(Command command, Arguments given) {
+    private PagePublisher<PendingEvent> list(Command command, Arguments baseArguments) {
         return new PagePublisher<>(executor, from -> {
-            Arguments arguments = given.copy().integer("limit", LIST_LIMIT);
+            Arguments arguments = baseArguments.copy().integer("limit", LIST_LIMIT);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
@@ -310,7 +310,7 @@ public final class SharedGroup<T> {
     public CompletionStage<PendingEvent> deadLetter(long offset) {
         return caller.call(
                 ClientRoomCommands.DEAD_GET,
-                name.copy().integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
+                groupArguments.copy().integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 payload -> PendingEvent.read(payload.tree()));
     }
 
@@ -324,25 +324,25 @@ public final class SharedGroup<T> {
      *
      * @param perSecond how many events per second; 0 for no limit
      */
-    public CompletionStage<EventRedriveState> redrive(DeadEvents which, int perSecond) {
+    public CompletionStage<EventRedriveState> redrive(DeadEvents filter, int perSecond) {
         return caller.call(
                 ClientRoomCommands.REDRIVE,
-                which.addTo(name.copy())
+                filter.addTo(groupArguments.copy())
                         .integer("rate_per_second", RoomArgumentChecks.notNegative("perSecond", perSecond)),
                 SharedGroup::state);
     }
 
     /** Continues a redrive that has stopped. */
     public CompletionStage<EventRedriveState> resumeRedrive() {
-        return caller.call(ClientRoomCommands.REDRIVE, name.copy().flag("resume", true), SharedGroup::state);
+        return caller.call(ClientRoomCommands.REDRIVE, groupArguments.copy().flag("resume", true), SharedGroup::state);
     }
 
     public CompletionStage<EventRedriveState> redriveState() {
-        return caller.call(ClientRoomCommands.REDRIVE_STATE, name, SharedGroup::state);
+        return caller.call(ClientRoomCommands.REDRIVE_STATE, groupArguments, SharedGroup::state);
     }
 
     public CompletionStage<Void> stopRedrive() {
-        return caller.call(ClientRoomCommands.REDRIVE_STOP, name, ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.REDRIVE_STOP, groupArguments, ClientRoomCommands.DONE);
     }
 
     private static EventRedriveState state(WireValue payload) {
@@ -350,8 +350,8 @@ public final class SharedGroup<T> {
     }
 
     /** Removes dead letters; returns how many. */
-    public CompletionStage<Long> purge(DeadEvents which) {
-        return caller.call(ClientRoomCommands.PURGE, which.addTo(name.copy()), SharedGroup::purged);
+    public CompletionStage<Long> purge(DeadEvents filter) {
+        return caller.call(ClientRoomCommands.PURGE, filter.addTo(groupArguments.copy()), SharedGroup::purged);
     }
 
     public CompletionStage<Long> purge(Collection<Long> offsets) {
@@ -366,6 +366,6 @@ public final class SharedGroup<T> {
         if (offsets.isEmpty()) {
             throw new IllegalArgumentException("the list of offsets is empty");
         }
-        return name.copy().integers("offsets", offsets);
+        return groupArguments.copy().integers("offsets", offsets);
     }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 /** Acks and nacks the events of a shared group's worker. Thread-safe. */
 final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
     private static final int BATCH_MAX = 500;
-    private static final int UNDER_WAY_MAX = 2;
+    private static final int IN_FLIGHT_MAX = 2;
 
     /** An event to nack. */
     private record Failed<T>(GroupDelivery<T> delivery, Throwable reason) {}
@@ -24,17 +24,17 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
     private final WorkerListener listener;
     private final Batches<GroupDelivery<T>> acks;
     private final Batches<Failed<T>> failures;
-    private final Batches<GroupDelivery<T>> unused;
+    private final Batches<GroupDelivery<T>> releases;
     private final Batches<GroupDelivery<T>> extensions;
 
     SharedGroupAcknowledger(SharedGroup<T> group, Duration lease, WorkerListener listener) {
         this.group = group;
         this.lease = lease;
         this.listener = listener;
-        this.acks = new Batches<>(BATCH_MAX, UNDER_WAY_MAX, OwnThreads.BACKGROUND, this::ack);
-        this.failures = new Batches<>(1, UNDER_WAY_MAX, OwnThreads.BACKGROUND, this::nack);
-        this.unused = new Batches<>(BATCH_MAX, UNDER_WAY_MAX, OwnThreads.BACKGROUND, this::releaseUnused);
-        this.extensions = new Batches<>(BATCH_MAX, UNDER_WAY_MAX, OwnThreads.BACKGROUND, this::extend);
+        this.acks = new Batches<>(BATCH_MAX, IN_FLIGHT_MAX, OwnThreads.BACKGROUND, this::ack);
+        this.failures = new Batches<>(1, IN_FLIGHT_MAX, OwnThreads.BACKGROUND, this::nack);
+        this.releases = new Batches<>(BATCH_MAX, IN_FLIGHT_MAX, OwnThreads.BACKGROUND, this::releaseUnused);
+        this.extensions = new Batches<>(BATCH_MAX, IN_FLIGHT_MAX, OwnThreads.BACKGROUND, this::extend);
     }
 
     @Override
@@ -49,7 +49,7 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
 
     @Override
     public void unused(List<GroupDelivery<T>> items) {
-        unused.addAll(items);
+        releases.addAll(items);
     }
 
     @Override
@@ -59,19 +59,19 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
 
     @Override
     public CompletionStage<Void> settled() {
-        return acks.idle().thenCompose(done -> failures.idle()).thenCompose(done -> unused.idle());
+        return acks.idle().thenCompose(done -> failures.idle()).thenCompose(done -> releases.idle());
     }
 
     private CompletionStage<?> ack(List<GroupDelivery<T>> items) {
-        return told(items, group.ackAll(SharedGroup.receipts(items)));
+        return reportFailures(items, group.ackAll(SharedGroup.receipts(items)));
     }
 
-    private CompletionStage<?> nack(List<Failed<T>> one) {
-        Failed<T> failed = one.getFirst();
+    private CompletionStage<?> nack(List<Failed<T>> batch) {
+        Failed<T> failed = batch.getFirst();
         List<GroupDelivery<T>> items = List.of(failed.delivery());
-        String error = EventNack.shortened(failed.reason().toString());
+        String error = EventNack.truncate(failed.reason().toString());
         List<String> receipts = SharedGroup.receipts(items);
-        return told(
+        return reportFailures(
                 items,
                 failed.reason() instanceof PermanentFailureException
                         ? group.rejectAll(receipts, error)
@@ -79,7 +79,7 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
     }
 
     private CompletionStage<?> releaseUnused(List<GroupDelivery<T>> items) {
-        return told(items, group.releaseAll(SharedGroup.receipts(items)));
+        return reportFailures(items, group.releaseAll(SharedGroup.receipts(items)));
     }
 
     /**
@@ -89,8 +89,8 @@ final class SharedGroupAcknowledger<T> implements Settling<GroupDelivery<T>> {
         return group.extendAll(SharedGroup.receipts(items), lease);
     }
 
-    private CompletionStage<?> told(List<GroupDelivery<T>> items, CompletionStage<List<Settled>> answer) {
-        return answer.whenComplete((results, failure) -> {
+    private CompletionStage<?> reportFailures(List<GroupDelivery<T>> items, CompletionStage<List<Settled>> response) {
+        return response.whenComplete((results, failure) -> {
             if (failure != null) {
                 Throwable reason = Caller.cause(failure);
                 items.forEach(each -> listener.notSettled(each, reason));

@@ -39,27 +39,27 @@ public record SharedGroupSettings(
     }
 
     public SharedGroupSettings lease(Duration length) {
-        RoomArgumentChecks.someMillis("length", length);
+        RoomArgumentChecks.positiveMillis("length", length);
         return new SharedGroupSettings(
                 Optional.of(length), maxDeliveries, backoffMin, backoffMax, protectsEvents, deadLettersMax, pendingMax);
     }
 
-    public SharedGroupSettings maxDeliveries(int most) {
-        RoomArgumentChecks.notNegative("most", most);
+    public SharedGroupSettings maxDeliveries(int max) {
+        RoomArgumentChecks.notNegative("max", max);
         return new SharedGroupSettings(
-                lease, Optional.of(most), backoffMin, backoffMax, protectsEvents, deadLettersMax, pendingMax);
+                lease, Optional.of(max), backoffMin, backoffMax, protectsEvents, deadLettersMax, pendingMax);
     }
 
-    public SharedGroupSettings backoff(Duration least, Duration most) {
-        if (RoomArgumentChecks.millis("least", least) > RoomArgumentChecks.millis("most", most)) {
+    public SharedGroupSettings backoff(Duration min, Duration max) {
+        if (RoomArgumentChecks.millis("min", min) > RoomArgumentChecks.millis("max", max)) {
             throw new IllegalArgumentException(
-                    "the shortest delay, " + least + ", is longer than the longest, " + most);
+                    "the shortest delay, " + min + ", is longer than the longest, " + max);
         }
         return new SharedGroupSettings(
                 lease,
                 maxDeliveries,
-                Optional.of(least),
-                Optional.of(most),
+                Optional.of(min),
+                Optional.of(max),
                 protectsEvents,
                 deadLettersMax,
                 pendingMax);
@@ -70,16 +70,16 @@ public record SharedGroupSettings(
                 lease, maxDeliveries, backoffMin, backoffMax, Optional.of(protect), deadLettersMax, pendingMax);
     }
 
-    public SharedGroupSettings deadLettersMax(int most) {
-        RoomArgumentChecks.notNegative("most", most);
+    public SharedGroupSettings deadLettersMax(int max) {
+        RoomArgumentChecks.notNegative("max", max);
         return new SharedGroupSettings(
-                lease, maxDeliveries, backoffMin, backoffMax, protectsEvents, Optional.of(most), pendingMax);
+                lease, maxDeliveries, backoffMin, backoffMax, protectsEvents, Optional.of(max), pendingMax);
     }
 
-    public SharedGroupSettings pendingMax(int most) {
-        RoomArgumentChecks.notNegative("most", most);
+    public SharedGroupSettings pendingMax(int max) {
+        RoomArgumentChecks.notNegative("max", max);
         return new SharedGroupSettings(
-                lease, maxDeliveries, backoffMin, backoffMax, protectsEvents, deadLettersMax, Optional.of(most));
+                lease, maxDeliveries, backoffMin, backoffMax, protectsEvents, deadLettersMax, Optional.of(max));
     }
 
     Arguments addTo(Arguments arguments) {

@@ -48,7 +48,7 @@ public final class Topics<T> {
      */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
-                ClientRoomCommands.TOPIC_CREATE, settings.addTo(of(topic, partitions)), ClientRoomCommands.DONE);
+                ClientRoomCommands.TOPIC_CREATE, settings.addTo(topicArguments(topic, partitions)), ClientRoomCommands.DONE);
     }
 
     /**
@@ -59,13 +59,13 @@ public final class Topics<T> {
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings, long memoryBytes) {
         return caller.call(
                 ClientRoomCommands.TOPIC_CREATE,
-                settings.addTo(of(topic, partitions), memoryBytes),
+                settings.addTo(topicArguments(topic, partitions), memoryBytes),
                 ClientRoomCommands.DONE);
     }
 
     /** Removes a topic with its events and the groups that read it. Fails with TOPIC_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String topic) {
-        return caller.call(ClientRoomCommands.TOPIC_DELETE, of(topic), ClientRoomCommands.DONE);
+        return caller.call(ClientRoomCommands.TOPIC_DELETE, topicArguments(topic), ClientRoomCommands.DONE);
     }
 
     /** The names of all topics, up to the server's limit for one answer. */
@@ -77,14 +77,14 @@ public final class Topics<T> {
     }
 
     public CompletionStage<TopicInfo> info(String topic) {
-        return caller.call(ClientRoomCommands.TOPIC_STATS, of(topic), payload -> TopicInfo.read(payload.tree()));
+        return caller.call(ClientRoomCommands.TOPIC_STATS, topicArguments(topic), payload -> TopicInfo.read(payload.tree()));
     }
 
-    /** Publishes an event to the partition of its key. Events without a key go to the partitions in turn. */
+    /** Publishes an event to the partition of its key. Events without a key are distributed round-robin. */
     public CompletionStage<PublishedToTopic> publish(String topic, NewEvent<T> event) {
         return caller.call(
                 ClientRoomCommands.TOPIC_PUBLISH,
-                event.addTo(of(topic), codec),
+                event.addTo(topicArguments(topic), codec),
                 payload -> PublishedToTopic.read(topic, payload.tree()));
     }
 
@@ -93,21 +93,21 @@ public final class Topics<T> {
         return caller.call(
                 ClientRoomCommands.TOPIC_PUBLISH,
                 event.addTo(
-                        of(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)),
+                        topicArguments(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)),
                         codec),
                 payload -> PublishedToTopic.read(topic, payload.tree()));
     }
 
     /** Publishes several events, all or none. */
-    public CompletionStage<List<PublishedToTopic>> publishAll(String topic, List<NewEvent<T>> all) {
-        if (all.isEmpty()) {
+    public CompletionStage<List<PublishedToTopic>> publishAll(String topic, List<NewEvent<T>> newEvents) {
+        if (newEvents.isEmpty()) {
             throw new IllegalArgumentException("the list of events is empty");
         }
         List<Arguments> encoded =
-                all.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
+                newEvents.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
         return caller.call(
                 ClientRoomCommands.TOPIC_PUBLISH,
-                of(topic).objects("events", encoded),
+                topicArguments(topic).objects("events", encoded),
                 payload -> RoomResponseDecoder.list(
                         payload.tree().get("results"), each -> PublishedToTopic.read(topic, each)));
     }
@@ -124,14 +124,14 @@ public final class Topics<T> {
 
     /** The room that contains the partition's events. */
     public static String room(String topic, int partition) {
-        return RoomArgumentChecks.named("topic", topic) + "/" + RoomArgumentChecks.notNegative("partition", partition);
+        return RoomArgumentChecks.requireNonEmpty("topic", topic) + "/" + RoomArgumentChecks.notNegative("partition", partition);
     }
 
-    private static Arguments of(String topic, int partitions) {
-        return of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions));
+    private static Arguments topicArguments(String topic, int partitions) {
+        return topicArguments(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions));
     }
 
-    private static Arguments of(String topic) {
-        return Arguments.none().text("topic", RoomArgumentChecks.named("topic", topic));
+    private static Arguments topicArguments(String topic) {
+        return Arguments.none().text("topic", RoomArgumentChecks.requireNonEmpty("topic", topic));
     }
 }

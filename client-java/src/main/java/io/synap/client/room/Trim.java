@@ -27,7 +27,7 @@ public sealed interface Trim {
 
     record BeforeStreamId(String id) implements Trim {
         public BeforeStreamId {
-            RoomArgumentChecks.named("id", id);
+            RoomArgumentChecks.requireNonEmpty("id", id);
         }
     }
 

@@ -28,13 +28,13 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * PEM files for connections with TLS. Immutable.
+ * The PEM files for TLS connections. Immutable.
  *
- * @param authorities the authorities that sign the server's certificate; if empty, those that Java trusts
- * @param identity the client's own certificate; empty for none
+ * @param authorities the CA certificates that verify the server; if empty, the JVM trust store is used
+ * @param identity the client certificate for mutual TLS; empty for none
  */
 public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) {
-    /** Only the authorities that Java trusts, and no client certificate. */
+    /** Uses the JVM trust store and no client certificate. */
     public static final TlsFiles NONE = new TlsFiles(Optional.empty(), Optional.empty());
 
     private static final Pattern KEY =
@@ -60,8 +60,8 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
             }
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
-                    identity.isPresent() ? own(identity.get()) : null,
-                    authorities.isPresent() ? trusted(authorities.get()) : null,
+                    identity.isPresent() ? keyManagers(identity.get()) : null,
+                    authorities.isPresent() ? trustManagers(authorities.get()) : null,
                     null);
             return context;
         } catch (GeneralSecurityException e) {
@@ -83,7 +83,7 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
         return secured;
     }
 
-    private static TrustManager[] trusted(Path file) throws IOException, GeneralSecurityException {
+    private static TrustManager[] trustManagers(Path file) throws IOException, GeneralSecurityException {
         KeyStore store = emptyStore();
         int count = 0;
         for (Certificate each : certificates(file)) {
@@ -94,7 +94,7 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
         return factory.getTrustManagers();
     }
 
-    private static KeyManager[] own(Identity identity) throws IOException, GeneralSecurityException {
+    private static KeyManager[] keyManagers(Identity identity) throws IOException, GeneralSecurityException {
         Certificate[] chain = certificates(identity.certificate()).toArray(Certificate[]::new);
         PrivateKey key = key(identity.key(), chain[0].getPublicKey().getAlgorithm());
         KeyStore store = emptyStore();
@@ -124,13 +124,13 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
     }
 
     private static PrivateKey key(Path file, String algorithm) throws IOException {
-        Matcher found = KEY.matcher(new String(read(file), StandardCharsets.ISO_8859_1));
-        if (!found.find()) {
+        Matcher matcher = KEY.matcher(new String(read(file), StandardCharsets.ISO_8859_1));
+        if (!matcher.find()) {
             throw new IOException(file + ": the file contains no unencrypted private key in the format PKCS#8; convert"
                     + " another format with 'openssl pkcs8 -topk8 -nocrypt'");
         }
         try {
-            byte[] encoded = Base64.getMimeDecoder().decode(found.group(1));
+            byte[] encoded = Base64.getMimeDecoder().decode(matcher.group(1));
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(

@@ -74,19 +74,19 @@ public final class OpenTelemetryObserver implements CallObserver {
         return new Ending() {
             @Override
             public void ended(Optional<Throwable> failure) {
-                failure.ifPresent(reason -> failed(span, reason));
+                failure.ifPresent(reason -> recordFailure(span, reason));
                 span.end();
             }
 
             @Override
             public Optional<String> traceparent() {
-                return encoded(span.getSpanContext());
+                return toTraceparent(span.getSpanContext());
             }
         };
     }
 
     /** The value of a W3C trace context header, version 00; empty if tracing is off. */
-    private static Optional<String> encoded(SpanContext span) {
+    private static Optional<String> toTraceparent(SpanContext span) {
         return span.isValid()
                 ? Optional.of("00-" + span.getTraceId() + "-" + span.getSpanId() + "-"
                         + span.getTraceFlags().asHex())
@@ -102,12 +102,12 @@ public final class OpenTelemetryObserver implements CallObserver {
                 .setAttribute(MESSAGING_OPERATION, PROCESS)
                 .setAttribute(MESSAGING_DESTINATION, source);
         if (headers.size() == 1) {
-            builder.setParent(publisher(Context.current(), headers.getFirst()));
+            builder.setParent(extractProducerContext(Context.current(), headers.getFirst()));
         } else {
             builder.setAttribute(MESSAGING_COUNT, (long) headers.size());
             // Invalid contexts are not linked.
             headers.forEach(each -> builder.addLink(
-                    Span.fromContext(publisher(Context.root(), each)).getSpanContext()));
+                    Span.fromContext(extractProducerContext(Context.root(), each)).getSpanContext()));
         }
         Span span = builder.startSpan();
         Scope scope = span.makeCurrent();
@@ -121,7 +121,7 @@ public final class OpenTelemetryObserver implements CallObserver {
             public void ended(Optional<Throwable> failure) {
                 failure.ifPresent(reason -> {
                     span.recordException(reason);
-                    failed(span, reason);
+                    recordFailure(span, reason);
                 });
                 span.end();
             }
@@ -129,7 +129,7 @@ public final class OpenTelemetryObserver implements CallObserver {
     }
 
     /** The context with the span that published the item as the current one; unchanged if the headers have none. */
-    private static Context publisher(Context context, Map<String, String> headers) {
+    private static Context extractProducerContext(Context context, Map<String, String> headers) {
         return W3CTraceContextPropagator.getInstance().extract(context, headers, HEADERS);
     }
 
@@ -142,10 +142,10 @@ public final class OpenTelemetryObserver implements CallObserver {
                 : Attributes.of(DB_SYSTEM, SYSTEM, DB_OPERATION, command);
     }
 
-    private static void failed(Span span, Throwable reason) {
-        if (reason instanceof SynapClientException known) {
-            span.setAttribute(ERROR_TYPE, known.code());
-            span.setStatus(StatusCode.ERROR, known.detail());
+    private static void recordFailure(Span span, Throwable reason) {
+        if (reason instanceof SynapClientException clientError) {
+            span.setAttribute(ERROR_TYPE, clientError.code());
+            span.setStatus(StatusCode.ERROR, clientError.detail());
         } else {
             span.setAttribute(ERROR_TYPE, reason.getClass().getName());
             span.setStatus(StatusCode.ERROR);

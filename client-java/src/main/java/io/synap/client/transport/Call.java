@@ -17,21 +17,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call of a command, and the future of its result. Thread-safe as a future; only the transport reads its arguments.
  *
- * <p>A call that waits at the server, or takes something, is <em>abandoned</em> if the application cancels or completes
- * its future before the answer arrives. The server is then told to end the wait, and what the call has taken in the
- * meantime is given back.
+ * <p>A long-polling or consuming call (such as a pop) is <em>abandoned</em> if the application cancels or completes its
+ * future before the response arrives. The wait is then cancelled on the server, and any consumed items are restored
+ * with an {@link Undo}.
  */
 public final class Call<T> extends ResponseFuture<T> {
-    /** Decodes a result from the answer, which is valid only until the decoder returns. */
+    /** Decodes a result from the response payload, which is valid only until the decoder returns. */
     @FunctionalInterface
     public interface Decoder<T> {
         T decode(WireValue payload);
     }
 
-    /** Gives back what an abandoned call has taken. */
+    /** A compensating action that restores the items that an abandoned call has consumed. */
     @FunctionalInterface
     public interface Undo<T> {
-        /** Returns the stage of the call that gives it back, or a completed one if the result is empty. */
+        /** Returns the stage of the compensating call, or a completed stage if the result is empty. */
         CompletionStage<?> giveBack(T result);
     }
 
@@ -45,7 +45,7 @@ public final class Call<T> extends ResponseFuture<T> {
     private record Abandonment<T>(Transport transport, Undo<T> undo, AtomicReference<Outcome> outcome) {}
 
     private static final System.Logger LOG = System.getLogger(Call.class.getName());
-    private static final ScopedValue<Boolean> GIVING_BACK = ScopedValue.newInstance();
+    private static final ScopedValue<Boolean> IN_UNDO = ScopedValue.newInstance();
     private static final byte[] NO_TRACE = {};
 
     private final Command command;
@@ -59,8 +59,8 @@ public final class Call<T> extends ResponseFuture<T> {
     private Durability durability = Durability.CONFIGURED;
     /** Set before the call is sent. */
     private @Nullable Abandonment<T> abandonment;
-    /** Set before the call is sent. It replaces the undo of the decoded result. */
-    private @Nullable Undo<Value> undoOfAnswer;
+    /** An undo that receives the raw response instead of the decoded result. Set before the call is sent. */
+    private @Nullable Undo<Value> rawUndo;
 
     /**
      * @param arguments must not be modified any more
@@ -96,8 +96,8 @@ public final class Call<T> extends ResponseFuture<T> {
     }
 
     /**
-     * Whether the server may delay the answer until something happens. A transport limits how many such calls are in
-     * progress.
+     * Whether this is a long-polling call, which may block on the server. A transport limits how many such calls are in
+     * flight.
      */
     public boolean mayWait() {
         return mayWait;
@@ -120,20 +120,20 @@ public final class Call<T> extends ResponseFuture<T> {
         return durability;
     }
 
-    void setDurability(Durability wanted) {
-        durability = wanted;
+    void setDurability(Durability required) {
+        durability = required;
     }
 
     void setUndo(Transport transport, Undo<T> undo) {
         abandonment = new Abandonment<>(transport, undo, new AtomicReference<>(Outcome.OPEN));
     }
 
-    void setUndoOfAnswer(Transport transport, Undo<Value> undo) {
+    void setRawUndo(Transport transport, Undo<Value> undo) {
         setUndo(transport, _ -> Caller.NOTHING_TAKEN);
-        undoOfAnswer = undo;
+        rawUndo = undo;
     }
 
-    /** Whether a transport must pass on its answer even if the future is already complete. */
+    /** Whether the transport must deliver the response even if the future is already complete. */
     public boolean needsAnswer() {
         return abandonment != null;
     }
@@ -144,7 +144,7 @@ public final class Call<T> extends ResponseFuture<T> {
 
     /** Whether this thread is in an {@link Undo}. A transport accepts its calls beyond its limits, and while it closes. */
     public static boolean isGivingBack() {
-        return GIVING_BACK.isBound();
+        return IN_UNDO.isBound();
     }
 
     @Override
@@ -163,8 +163,8 @@ public final class Call<T> extends ResponseFuture<T> {
     }
 
     /**
-     * Returns false if the answer came first. The cancel is sent before the future completes, so it precedes every call
-     * that the application makes afterwards.
+     * Marks the call as abandoned; returns false if the response arrived first. The cancel request is sent before the
+     * future completes, so it precedes all later calls of the application.
      */
     private boolean abandon() {
         if (abandonment == null) {
@@ -177,49 +177,49 @@ public final class Call<T> extends ResponseFuture<T> {
         return before != Outcome.SETTLED;
     }
 
-    /** Returns false if the call was abandoned first. */
+    /** Marks the call as settled; returns false if it was abandoned first. */
     private boolean settle() {
         return abandonment == null
                 || abandonment.outcome().compareAndExchange(Outcome.OPEN, Outcome.SETTLED) != Outcome.ABANDONED;
     }
 
-    /** Completes the call with the server's answer. */
+    /** Completes the call with the server's response. */
     public void answered(WireValue payload) {
         T result;
         try {
             result = decoder.decode(payload);
         } catch (SynapClientException e) {
-            undecodable(payload, e);
+            onDecodeFailure(payload, e);
             return;
         } catch (BadFrameException e) {
-            undecodable(
+            onDecodeFailure(
                     payload,
                     SynapClientException.of(
                             ClientFault.PROTOCOL_BROKEN,
-                            command + " received the invalid answer: " + e.getMessage(),
+                            command + " received an invalid response: " + e.getMessage(),
                             e));
             return;
         } catch (Throwable e) {
             // Every exception must complete the call, and the thread must continue.
-            undecodable(payload, SynapClientException.of(ClientFault.CODEC_FAILED, e.toString(), e));
+            onDecodeFailure(payload, SynapClientException.of(ClientFault.CODEC_FAILED, e.toString(), e));
             return;
         }
         if (settle()) {
             super.complete(result);
-        } else if (undoOfAnswer != null) {
-            giveBackAnswer(undoOfAnswer, payload);
+        } else if (rawUndo != null) {
+            undoRawResponse(rawUndo, payload);
         } else {
             giveBack(() -> Objects.requireNonNull(abandonment).undo().giveBack(result));
         }
     }
 
-    private void giveBackAnswer(Undo<Value> undo, WireValue payload) {
+    private void undoRawResponse(Undo<Value> undo, WireValue payload) {
         giveBack(() -> undo.giveBack(payload.tree()));
     }
 
     private void giveBack(Supplier<CompletionStage<?>> undo) {
         try {
-            var _ = ScopedValue.where(GIVING_BACK, true).call(undo::get).whenComplete((done, failure) -> {
+            var _ = ScopedValue.where(IN_UNDO, true).call(undo::get).whenComplete((done, failure) -> {
                 if (failure != null) {
                     logLoss(failure);
                 }
@@ -229,11 +229,11 @@ public final class Call<T> extends ResponseFuture<T> {
         }
     }
 
-    private void undecodable(WireValue payload, SynapClientException reason) {
+    private void onDecodeFailure(WireValue payload, SynapClientException reason) {
         if (settle()) {
             super.completeExceptionally(reason);
-        } else if (undoOfAnswer != null) {
-            giveBackAnswer(undoOfAnswer, payload);
+        } else if (rawUndo != null) {
+            undoRawResponse(rawUndo, payload);
         } else {
             logLoss(reason);
         }
@@ -250,7 +250,7 @@ public final class Call<T> extends ResponseFuture<T> {
     private void logLoss(Throwable reason) {
         LOG.log(
                 System.Logger.Level.WARNING,
-                "{0} was cancelled or timed out; if it took something, that was not given back: {1}",
+                "{0} was cancelled or timed out; any items that it consumed were not restored: {1}",
                 command,
                 Caller.cause(reason).getMessage());
     }

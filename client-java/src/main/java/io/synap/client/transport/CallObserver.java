@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Is notified of a client's calls, connections and subscriptions, for metrics and traces. Thread-safe; its methods must
- * not block or throw.
+ * Observes a client's calls, connections and subscriptions, for metrics and tracing. Thread-safe; its methods must not
+ * block or throw.
  */
 public interface CallObserver {
     /**
@@ -22,7 +22,7 @@ public interface CallObserver {
     default void disconnected(URI endpoint) {}
 
     /** A subscription was opened, for the first time or again after its connection was lost. */
-    default void feedOpened(Command command, boolean again) {}
+    default void feedOpened(Command command, boolean isReopened) {}
 
     /** A subscription received an event. */
     default void feedEvent(Command command) {}
@@ -44,7 +44,7 @@ public interface CallObserver {
         return failure -> {};
     }
 
-    /** Is notified of the end of a call. */
+    /** A callback for the completion of a call. */
     @FunctionalInterface
     interface Ending {
         /** Called once, on any thread. */
@@ -59,7 +59,7 @@ public interface CallObserver {
         }
     }
 
-    /** Is notified of the end of a handler. */
+    /** A callback for the completion of a handler. */
     @FunctionalInterface
     interface Handling {
         /** The items are processed, or the handler failed. Called once, on any thread, after {@link #returned}. */

@@ -20,7 +20,7 @@ import java.util.function.Function;
  * rooms and so on use it.
  */
 public final class Caller {
-    /** The result of a {@link Call.Undo} that has nothing to give back. */
+    /** The result of a {@link Call.Undo} that has nothing to restore. */
     public static final CompletionStage<?> NOTHING_TAKEN = CompletableFuture.completedStage(true);
 
     private final Transport transport;
@@ -43,7 +43,7 @@ public final class Caller {
         return transport;
     }
 
-    /** Those that are notified of calls; their exceptions do not reach the caller. */
+    /** Returns the call observers, wrapped so that their exceptions do not reach the caller. */
     public List<CallObserver> observers() {
         return observers;
     }
@@ -53,25 +53,21 @@ public final class Caller {
         return deadline;
     }
 
-    /** The same with another deadline. */
-    public Caller within(Duration other) {
-        return new Caller(transport, other, observers, durability);
+    /** Returns a copy with a different deadline. */
+    public Caller within(Duration newDeadline) {
+        return new Caller(transport, newDeadline, observers, durability);
     }
 
-    /** The same with another durability of writes. */
-    public Caller durable(Durability other) {
-        return new Caller(transport, deadline, observers, other);
+    /** Returns a copy with a different write durability. */
+    public Caller durable(Durability newDurability) {
+        return new Caller(transport, deadline, observers, newDurability);
     }
 
     public <T> CompletionStage<T> call(Command command, Arguments arguments, Call.Decoder<T> decoder) {
         return call(command, arguments, Duration.ZERO, decoder);
     }
 
-    /**
-     * Sends a call whose answer the server may delay.
-     *
-     * @param wait how long the server may delay the answer; it is added to the deadline
-     */
+    /** Sends a long-polling call. @param wait how long the server may block; it is added to the deadline */
     public <T> CompletionStage<T> call(Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder) {
         return wait.isZero()
                 ? send(newCall(command, arguments, wait, decoder))
@@ -79,9 +75,9 @@ public final class Caller {
     }
 
     /**
-     * Sends a call that takes something from the server, such as a message.
+     * Sends a call that consumes items, such as messages.
      *
-     * @param wait how long the server may delay the answer; it is added to the deadline
+     * @param wait how long the server may block; it is added to the deadline
      * @param undo receives the result if it arrives after the call was cancelled or has timed out
      */
     public <T> CompletionStage<T> take(
@@ -91,11 +87,13 @@ public final class Caller {
         return send(call);
     }
 
-    /** As {@link #take}, but {@code undo} receives the answer itself, because decoding can fail or lose information. */
+    /**
+     * Like {@link #take}, but {@code undo} receives the raw response, because decoding can fail or lose information.
+     */
     public <T> CompletionStage<T> takeItems(
             Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder, Call.Undo<Value> undo) {
         Call<T> call = newCall(command, arguments, wait, decoder);
-        call.setUndoOfAnswer(transport, undo);
+        call.setRawUndo(transport, undo);
         return send(call);
     }
 
@@ -115,7 +113,7 @@ public final class Caller {
         return call;
     }
 
-    /** Sends a call and decodes the whole answer. */
+    /** Sends a call and decodes the whole response. */
     public CompletionStage<Value> call(Command command, Arguments arguments) {
         return call(command, arguments, WireValue::tree);
     }
@@ -128,25 +126,25 @@ public final class Caller {
 
     /**
      * Like {@link #await(CompletionStage)}, for a result that must not be lost: if the thread is interrupted, a later
-     * result is passed to {@code unwanted}.
+     * result is passed to {@code onLateResult}.
      */
-    public static <T> T await(CompletionStage<T> stage, Consumer<? super T> unwanted) {
+    public static <T> T await(CompletionStage<T> stage, Consumer<? super T> onLateResult) {
         try {
             return await(stage.thenApply(Function.identity()));
         } catch (SynapClientException e) {
             if (e.is(ClientFault.INTERRUPTED)) {
-                var _ = stage.thenAccept(unwanted);
+                var _ = stage.thenAccept(onLateResult);
             }
             throw e;
         }
     }
 
     /**
-     * Waits for a result. An interruption cancels a call that waits at the server or takes something.
+     * Waits for a result. An interrupt cancels a long-polling or consuming call.
      *
-     * @throws SynapClientException the failure, with the waiting thread's stack trace and the original as its cause;
-     * INTERRUPTED if the thread was interrupted, whose interrupt status stays set; WOULD_BLOCK on a thread that
-     * receives answers
+     * @throws SynapClientException the failure, with the waiting thread's stack trace and the original as its
+     *     cause; INTERRUPTED if the thread was interrupted, whose interrupt status stays set; WOULD_BLOCK on a thread
+     *     that receives responses
      */
     public static <T> T await(CompletionStage<T> stage) {
         CompletableFuture<T> future = stage.toCompletableFuture();
@@ -154,25 +152,25 @@ public final class Caller {
         try {
             return future.get();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof SynapClientException known) {
-                throw known.again();
+            if (e.getCause() instanceof SynapClientException clientError) {
+                throw clientError.again();
             }
             throw new IllegalStateException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             if (future instanceof Call<T> call && call.needsAnswer() && !call.cancel(false)) {
-                return answerOf(call);
+                return settledResult(call);
             }
             throw SynapClientException.of(ClientFault.INTERRUPTED);
         }
     }
 
-    /** The answer has arrived before the interruption, and the caller must not lose it. */
-    private static <T> T answerOf(Call<T> call) {
+    /** Returns the result of a call whose response arrived before the interrupt, so that it is not lost. */
+    private static <T> T settledResult(Call<T> call) {
         try {
             return call.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof SynapClientException known ? known.again() : e;
+            throw e.getCause() instanceof SynapClientException clientError ? clientError.again() : e;
         }
     }
 }

@@ -2,15 +2,15 @@ package io.synap.client.transport;
 
 import io.synap.client.wire.Frames;
 
-/** A command of the server, and whether it may be sent again if its answer was lost. Immutable. */
+/** A server command and its retry policy after a lost response. Immutable. */
 public final class Command {
     /** The retry policy if the connection is lost after the command was sent. */
     public enum Retry {
-        /** It is sent again, because it only reads or has the same effect twice. */
+        /** The command is retried, because it is read-only or idempotent. */
         FREELY,
-        /** It is sent again with its number in the session, so that the server executes it once. */
+        /** The command is retried with its session sequence number, so that the server deduplicates it. */
         IN_SESSION,
-        /** It fails with CONNECTION_LOST. */
+        /** The command is not retried, and fails with CONNECTION_LOST. */
         NEVER
     }
 
@@ -32,12 +32,12 @@ public final class Command {
         this.fenced = fenced;
     }
 
-    /** A command that only reads, or whose repeat is harmless also after later writes. */
+    /** Creates a command that is read-only, or safe to retry even after later writes. */
     public static Command repeatable(String name) {
         return new Command(name, Retry.FREELY, false);
     }
 
-    /** A write that has the same effect twice, unless a later write lies between the attempts. */
+    /** Creates a write that is idempotent as long as no later write executes between its attempts. */
     public static Command idempotent(String name) {
         return new Command(name, Retry.FREELY, true, true);
     }
@@ -57,7 +57,7 @@ public final class Command {
         return new Command(name, Retry.NEVER, true);
     }
 
-    /** For example "kv.set". */
+    /** Returns the command name, such as "kv.set". */
     public String name() {
         return name;
     }
@@ -66,12 +66,15 @@ public final class Command {
         return retry;
     }
 
-    /** Whether a repeat must not follow later writes of the connection. */
+    /** Whether a retry must not be reordered after later writes on the connection. */
     public boolean isOrdered() {
         return ordered;
     }
 
-    /** Whether its attempts share a retry ID, so that the server refuses one that arrives after a later one. */
+    /**
+     * Whether all attempts share a retry ID, so that the server can reject a stale attempt that arrives after a later
+     * one.
+     */
     public boolean isFenced() {
         return fenced;
     }

@@ -32,7 +32,7 @@ public final class Durability {
     }
 
     /**
-     * So many replicas have applied the write.
+     * Requires that {@code count} replicas have applied the write.
      *
      * @param count from 1 to 32
      * @param timeout how long the server waits for them, 1 ms or more; it is added to the deadline of calls
@@ -48,7 +48,7 @@ public final class Durability {
         return new Durability(false, count, timeout);
     }
 
-    /** The same, and the write is on disk, on the server and on the replicas. */
+    /** Returns a copy that also requires an fsync on the server and on the replicas. */
     public Durability andDisk() {
         return new Durability(true, replicas, timeout);
     }
@@ -68,7 +68,7 @@ public final class Durability {
         return replicas;
     }
 
-    /** The fields of a request that say this; empty for {@link #CONFIGURED}. The array must not be modified. */
+    /** Returns the encoded request fields; empty for {@link #CONFIGURED}. The array must not be modified. */
     public byte[] encoded() {
         return encoded;
     }

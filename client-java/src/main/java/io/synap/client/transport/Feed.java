@@ -7,7 +7,7 @@ import io.synap.client.wire.WireEvent;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** One subscription. Thread-safe. */
+/** A subscription with credit-based flow control. Thread-safe. */
 public interface Feed {
     /**
      * A subscribe request.
@@ -27,19 +27,19 @@ public interface Feed {
     /** Called by one thread at a time, which it must not block. */
     interface Listener {
         /**
-         * The subscription was opened, for the first time or again on another connection.
+         * Called when the subscription is opened or reopened.
          *
-         * @param description what the server answered
+         * @param description the server's response to the subscribe request
          */
         default void opened(Value description) {}
 
         /**
-         * The initial credit, in events. Called each time before the subscription is opened.
+         * Returns the initial credit, in events. Called each time before the subscription is opened.
          *
-         * @param usual the credit in the request
+         * @param requestedCredit the credit in the request
          */
-        default int credit(int usual) {
-            return usual;
+        default int credit(int requestedCredit) {
+            return requestedCredit;
         }
 
         void event(WireEvent event);

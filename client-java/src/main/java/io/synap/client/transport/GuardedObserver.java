@@ -9,8 +9,8 @@ import java.util.Optional;
 
 /** Wraps an observer: its exceptions are logged and do not affect the client. Thread-safe if the observer is. */
 public final class GuardedObserver implements CallObserver {
-    private static final String WHO = "an observer of the client";
-    private static final Ending NOTHING = failure -> {};
+    private static final String CALLBACK_NAME = "an observer of the client";
+    private static final Ending NO_OP_ENDING = failure -> {};
 
     private final CallObserver observer;
 
@@ -32,8 +32,8 @@ public final class GuardedObserver implements CallObserver {
         try {
             ending = observer.began(command);
         } catch (Throwable e) {
-            Guard.log(WHO + " threw an exception", e);
-            return NOTHING;
+            Guard.log(CALLBACK_NAME + " threw an exception", e);
+            return NO_OP_ENDING;
         }
         return new GuardedEnding(ending);
     }
@@ -44,7 +44,7 @@ public final class GuardedObserver implements CallObserver {
         try {
             handling = observer.handling(source, headers);
         } catch (Throwable e) {
-            Guard.log(WHO + " threw an exception", e);
+            Guard.log(CALLBACK_NAME + " threw an exception", e);
             return failure -> {};
         }
         return new GuardedHandling(handling);
@@ -52,33 +52,33 @@ public final class GuardedObserver implements CallObserver {
 
     @Override
     public void connected(URI endpoint) {
-        var _ = Guard.run(WHO, () -> observer.connected(endpoint));
+        var _ = Guard.run(CALLBACK_NAME, () -> observer.connected(endpoint));
     }
 
     @Override
     public void disconnected(URI endpoint) {
-        var _ = Guard.run(WHO, () -> observer.disconnected(endpoint));
+        var _ = Guard.run(CALLBACK_NAME, () -> observer.disconnected(endpoint));
     }
 
     @Override
     public void feedOpened(Command command, boolean again) {
-        var _ = Guard.run(WHO, () -> observer.feedOpened(command, again));
+        var _ = Guard.run(CALLBACK_NAME, () -> observer.feedOpened(command, again));
     }
 
     @Override
     public void feedEvent(Command command) {
-        var _ = Guard.run(WHO, () -> observer.feedEvent(command));
+        var _ = Guard.run(CALLBACK_NAME, () -> observer.feedEvent(command));
     }
 
     @Override
     public void feedEnded(Command command, boolean wasOpen, Optional<Throwable> failure) {
-        var _ = Guard.run(WHO, () -> observer.feedEnded(command, wasOpen, failure));
+        var _ = Guard.run(CALLBACK_NAME, () -> observer.feedEnded(command, wasOpen, failure));
     }
 
     private record GuardedEnding(Ending ending) implements Ending {
         @Override
         public void ended(Optional<Throwable> failure) {
-            var _ = Guard.run(WHO, () -> ending.ended(failure));
+            var _ = Guard.run(CALLBACK_NAME, () -> ending.ended(failure));
         }
 
         @Override
@@ -86,7 +86,7 @@ public final class GuardedObserver implements CallObserver {
             try {
                 return Objects.requireNonNull(ending.traceparent(), "traceparent");
             } catch (Throwable e) {
-                Guard.log(WHO + " threw an exception", e);
+                Guard.log(CALLBACK_NAME + " threw an exception", e);
                 return Optional.empty();
             }
         }
@@ -95,12 +95,12 @@ public final class GuardedObserver implements CallObserver {
     private record GuardedHandling(Handling handling) implements Handling {
         @Override
         public void returned() {
-            var _ = Guard.run(WHO, handling::returned);
+            var _ = Guard.run(CALLBACK_NAME, handling::returned);
         }
 
         @Override
         public void ended(Optional<Throwable> failure) {
-            var _ = Guard.run(WHO, () -> handling.ended(failure));
+            var _ = Guard.run(CALLBACK_NAME, () -> handling.ended(failure));
         }
     }
 }

@@ -59,15 +59,15 @@ public final class ObservedTransport implements Transport {
 
         @Override
         public void opened(Value description) {
-            boolean again = opened;
+            boolean isReopened = opened;
             opened = true;
-            observers.forEach(each -> each.feedOpened(command, again));
+            observers.forEach(each -> each.feedOpened(command, isReopened));
             listener.opened(description);
         }
 
         @Override
-        public int credit(int usual) {
-            return listener.credit(usual);
+        public int credit(int requestedCredit) {
+            return listener.credit(requestedCredit);
         }
 
         @Override

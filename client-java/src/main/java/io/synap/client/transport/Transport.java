@@ -12,7 +12,10 @@ public interface Transport extends AutoCloseable {
      */
     void send(Call<?> call);
 
-    /** Ends the wait of a call that was sent. It then fails with CANCELLED and has taken nothing, or it has its usual result. */
+    /**
+     * Cancels a long-polling call that was sent. The call either fails with CANCELLED without consuming anything, or
+     * completes normally.
+     */
     default void cancel(Call<?> call) {}
 
     /**

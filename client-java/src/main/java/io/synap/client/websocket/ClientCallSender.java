@@ -18,11 +18,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends calls, and decides what happens to them when the connection is lost. Thread-safe.
+ * Sends calls, and retries or fails them when the connection is lost. Thread-safe.
  *
- * <p>While few calls are in progress, the caller writes its call itself, which gives the shortest response time.
- * Otherwise calls go through the backlog, and one thread, the sender, combines them into frames, which grow with the
- * load. A thread must hold the wire lock to write.
+ * <p>While few calls are in flight, the calling thread writes directly to the socket for the lowest latency. Otherwise
+ * calls go through the send queue, and the sender thread batches them into frames, which grow with the load. A thread
+ * must hold the wire lock to write.
  */
 final class ClientCallSender implements Runnable {
     /** The maximum size of all waiting calls in bytes; a single call may be larger. */
@@ -31,32 +31,32 @@ final class ClientCallSender implements Runnable {
     private static final System.Logger LOG = System.getLogger(ClientCallSender.class.getName());
     private static final int FRAME_BYTES = 64 * 1024;
     private static final int FRAME_BYTES_KEPT = 1024 * 1024;
-    /** The size of a frame besides its requests: the session and the number below which all calls are answered. */
+    /** The frame overhead: the session ID and the low-water mark of completed sequence numbers. */
     private static final int FRAME_HEAD_BYTES_MAX = 64;
 
     private static final int DIRECT_BYTES_MAX = 4 * 1024;
     private static final int DIRECT_CALLS_MAX = 3;
-    private static final long FAREWELL_MILLIS_MAX = 100;
+    private static final long CLOSE_LOCK_MILLIS_MAX = 100;
     private static final int CLOSED_TOO_LARGE = 1009;
     private static final int CLOSED_BY_HOOK = 4430;
-    private static final long FINISH_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long DRAIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final ClientSessions sessions = new ClientSessions();
     private final ClientSendQueue sendQueue;
     private final int messageBytesMax;
     private final Optional<Duration> blockMax;
 
-    private final ReentrantLock wire = new ReentrantLock();
+    private final ReentrantLock wireLock = new ReentrantLock();
     /** Guarded by the wire lock. */
     private final WireWriter frame = new WireWriter(FRAME_BYTES);
 
     // Confined to the sender.
-    private final List<OutboundClientCall> taken = new ArrayList<>();
+    private final List<OutboundClientCall> batch = new ArrayList<>();
     private final List<OutboundClientCall> dropped = new ArrayList<>();
 
     private volatile @Nullable WebSocketClientConnection connection;
     private volatile String disconnectReason = "";
-    /** Accepted calls are still sent, and no more are accepted. */
+    /** Whether the client is closing: accepted calls are still sent, but further calls are refused. */
     private volatile boolean finishing;
 
     ClientCallSender(int callsMax, int messageBytesMax, Optional<Duration> blockMax) {
@@ -65,17 +65,17 @@ final class ClientCallSender implements Runnable {
         this.blockMax = blockMax;
     }
 
-    /** Sends a call, directly or through the backlog. */
+    /** Sends a call, directly or through the send queue. */
     void send(OutboundClientCall clientCall) {
         if (Call.isGivingBack()) {
-            sendOwn(clientCall);
+            sendInternal(clientCall);
             return;
         }
         if (finishing) {
             fail(clientCall, SynapClientException.of(ClientFault.CLIENT_CLOSED));
             return;
         }
-        if (refused(clientCall) || direct(clientCall)) {
+        if (rejectIfTooLarge(clientCall) || trySendDirectly(clientCall)) {
             return;
         }
         SynapClientException refusal =
@@ -86,28 +86,29 @@ final class ClientCallSender implements Runnable {
     }
 
     /**
-     * Like {@link #sendOwn}, but before all other calls, so that a subscription does not miss events that these cause.
+     * Like {@link #sendInternal}, but ahead of all queued calls, so that a subscription does not miss the events that
+     * they cause.
      */
     void sendFirst(OutboundClientCall clientCall) {
-        sendOwn(clientCall, true);
+        sendInternal(clientCall, true);
     }
 
     /** Sends one of the transport's own calls. It ignores the limits and does not block. */
-    void sendOwn(OutboundClientCall clientCall) {
-        sendOwn(clientCall, false);
+    void sendInternal(OutboundClientCall clientCall) {
+        sendInternal(clientCall, false);
     }
 
-    private void sendOwn(OutboundClientCall clientCall, boolean before) {
-        if (refused(clientCall)) {
+    private void sendInternal(OutboundClientCall clientCall, boolean isPriority) {
+        if (rejectIfTooLarge(clientCall)) {
             return;
         }
-        SynapClientException refusal = sendQueue.add(clientCall, before);
+        SynapClientException refusal = sendQueue.add(clientCall, isPriority);
         if (refusal != null) {
             fail(clientCall, refusal);
         }
     }
 
-    private boolean refused(OutboundClientCall clientCall) {
+    private boolean rejectIfTooLarge(OutboundClientCall clientCall) {
         if ((long) clientCall.bytes + FRAME_HEAD_BYTES_MAX <= messageBytesMax) {
             return false;
         }
@@ -121,38 +122,38 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Writes the call on the calling thread if no other call waits and writing does not block. */
-    private boolean direct(OutboundClientCall clientCall) {
+    private boolean trySendDirectly(OutboundClientCall clientCall) {
         WebSocketClientConnection open = connection;
         if (open == null
                 || clientCall.bytes > DIRECT_BYTES_MAX
-                || !open.isQuiet(DIRECT_CALLS_MAX, clientCall.bytes)
+                || !open.canWriteDirectly(DIRECT_CALLS_MAX, clientCall.bytes)
                 || ClientTransportThread.isCurrent()
-                || !wire.tryLock()) {
+                || !wireLock.tryLock()) {
             return false;
         }
         try {
-            if (connection != open || open.inFlight.freeWaits() <= 0 || !sendQueue.pass(clientCall)) {
+            if (connection != open || open.inFlight.freeLongPollSlots() <= 0 || !sendQueue.tryBypass(clientCall)) {
                 return false;
             }
-            if (clientCall.isNumbered() && clientCall.number == 0 && !sessions.assign(clientCall)) {
+            if (clientCall.needsSequence() && clientCall.sequence == 0 && !sessions.assign(clientCall)) {
                 return false;
             }
-            begin(clientCall.session);
+            beginFrame(clientCall.session);
             if (!append(open, clientCall)) {
                 return false;
             }
             transmit(open);
             return true;
         } finally {
-            wire.unlock();
+            wireLock.unlock();
         }
     }
 
-    private void begin(@Nullable ClientIdempotencySession session) {
+    private void beginFrame(@Nullable ClientIdempotencySession session) {
         frame.clear(FRAME_BYTES_KEPT);
         frame.skip(WebSocketFrameOutput.HEAD_BYTES_MAX);
         if (session != null) {
-            Frames.session(frame, session.id(), session.answeredBelow());
+            Frames.session(frame, session.id(), session.lowWaterMark());
         }
     }
 
@@ -167,13 +168,13 @@ final class ClientCallSender implements Runnable {
                 clientCall.id,
                 call.command().encoded(),
                 clientCall.nextArguments(),
-                clientCall.number,
+                clientCall.sequence,
                 call.traceparent(),
                 call.durability().encoded(),
                 clientCall.nextAttempt(),
                 clientCall.retryId);
         if (call.mayWait() && call.isAbandoned()) {
-            // It was abandoned on its way from the backlog into this frame.
+            // The call was abandoned after it left the send queue.
             cancel(call);
         }
         return true;
@@ -196,12 +197,12 @@ final class ClientCallSender implements Runnable {
         }
     }
 
-    private synchronized void drop(WebSocketClientConnection gone) {
-        if (connection == gone) {
+    private synchronized void drop(WebSocketClientConnection lostConnection) {
+        if (connection == lostConnection) {
             connection = null;
             sendQueue.connected(false);
         }
-        gone.abort();
+        lostConnection.abort();
     }
 
     /** The loop of the sender. */
@@ -217,7 +218,7 @@ final class ClientCallSender implements Runnable {
     }
 
     private void sendFrame() {
-        wire.lock();
+        wireLock.lock();
         try {
             WebSocketClientConnection open = connection;
             if (open == null) {
@@ -225,15 +226,15 @@ final class ClientCallSender implements Runnable {
                 return;
             }
             try {
-                sendQueue.take(open, taken, dropped);
+                sendQueue.take(open, batch, dropped);
                 open.sendControls();
-                begin(null);
+                beginFrame(null);
                 if (open.inFlight.writeCancels(frame)) {
                     open.send(frame);
                 }
                 boolean isOpen = true;
-                while (isOpen && !taken.isEmpty()) {
-                    isOpen = sendTaken(open);
+                while (isOpen && !batch.isEmpty()) {
+                    isOpen = sendBatch(open);
                 }
             } catch (IOException e) {
                 drop(open);
@@ -241,21 +242,21 @@ final class ClientCallSender implements Runnable {
                 LOG.log(System.Logger.Level.ERROR, "sending a frame failed", e);
                 drop(open);
             } finally {
-                sendQueue.requeue(taken).forEach(this::failClosed);
-                taken.clear();
+                sendQueue.requeue(batch).forEach(this::failClosed);
+                batch.clear();
             }
         } finally {
-            wire.unlock();
+            wireLock.unlock();
         }
-        dropped.forEach(this::dropped);
+        dropped.forEach(this::failDropped);
         dropped.clear();
     }
 
     /** Sends the first calls that share a session, because a frame has only one; false if the connection is closed. */
-    private boolean sendTaken(WebSocketClientConnection open) throws IOException {
+    private boolean sendBatch(WebSocketClientConnection open) throws IOException {
         ClientIdempotencySession session = null;
         int count = 0;
-        for (OutboundClientCall each : taken) {
+        for (OutboundClientCall each : batch) {
             if (session == null) {
                 session = each.session;
             } else if (each.session != null && each.session != session) {
@@ -263,19 +264,19 @@ final class ClientCallSender implements Runnable {
             }
             count++;
         }
-        begin(session);
+        beginFrame(session);
         int added = 0;
-        while (added < count && append(open, taken.get(added))) {
+        while (added < count && append(open, batch.get(added))) {
             added++;
         }
-        taken.subList(0, added).clear();
+        batch.subList(0, added).clear();
         if (added > 0) {
             open.send(frame);
         }
         return added == count;
     }
 
-    /** Starts to use a new connection. Calls that have to be repeated are already in the backlog. */
+    /** Switches to a connection. Calls to retry are already in the send queue. */
     synchronized void use(WebSocketClientConnection next) {
         connection = next;
         sendQueue.connected(true);
@@ -287,29 +288,29 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Sets the reason why there is no connection, for the errors of calls that time out. */
-    void setDisconnectReason(String why) {
-        disconnectReason = why;
+    void setDisconnectReason(String reason) {
+        disconnectReason = reason;
         sendQueue.failedToConnect();
     }
 
-    /** The connection is lost: calls in flight are sent again if that is safe. */
-    void lost(WebSocketClientConnection gone, int code, String reason) {
-        drop(gone);
+    /** Handles a lost connection: requeues the in-flight calls that are safe to retry, and fails the others. */
+    void onConnectionLost(WebSocketClientConnection lostConnection, int code, String reason) {
+        drop(lostConnection);
         setDisconnectReason(reason);
-        sendQueue.bound(gone).forEach(each -> fail(each, lostBefore(reason)));
+        sendQueue.removePinnedTo(lostConnection).forEach(each -> fail(each, unsentError(reason)));
         List<OutboundClientCall> repeated = new ArrayList<>();
-        List<OutboundClientCall> all = gone.inFlight.close();
+        List<OutboundClientCall> all = lostConnection.inFlight.close();
         int largest = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
         long now = System.nanoTime();
         for (OutboundClientCall clientCall : all) {
             if (clientCall.call.isDone()) {
                 fail(clientCall, SynapClientException.of(ClientFault.CONNECTION_LOST));
-            } else if (clientCall.refused && !clientCall.repeated) {
+            } else if (clientCall.refused && !clientCall.isRetry) {
                 // It counts as unsent, so it fails at once if the next login is refused.
                 clientCall.refused = false;
                 clientCall.id = 0;
                 repeated.add(clientCall);
-            } else if (code == CLOSED_BY_HOOK && !clientCall.repeated) {
+            } else if (code == CLOSED_BY_HOOK && !clientCall.isRetry) {
                 // The server has executed nothing on this connection.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
             } else if (clientCall.call.command().retry() == Command.Retry.NEVER) {
@@ -318,9 +319,9 @@ final class ClientCallSender implements Runnable {
                 // Sending this call again would close the next connection too.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.BODY_TOO_LARGE.name(), reason));
             } else {
-                clientCall.repeated = true;
-                if (clientCall.isOver(now)) {
-                    overdue(clientCall);
+                clientCall.isRetry = true;
+                if (clientCall.isDoneOrExpired(now)) {
+                    failTimedOut(clientCall);
                 } else {
                     repeated.add(clientCall);
                 }
@@ -329,43 +330,43 @@ final class ClientCallSender implements Runnable {
         sendQueue.requeue(repeated).forEach(this::failClosed);
     }
 
-    private static SynapClientException lostBefore(String reason) {
+    private static SynapClientException unsentError(String reason) {
         return SynapClientException.unsent(ClientFault.CONNECTION_LOST, "connection lost: " + reason);
     }
 
-    private void dropped(OutboundClientCall clientCall) {
+    private void failDropped(OutboundClientCall clientCall) {
         fail(
                 clientCall,
                 clientCall.wasSent()
                         ? SynapClientException.of(ClientFault.CONNECTION_LOST)
-                        : lostBefore("the call belongs to an earlier connection"));
+                        : unsentError("the call belongs to an earlier connection"));
     }
 
-    void repeat(OutboundClientCall clientCall) {
-        clientCall.repeated = true;
+    void retry(OutboundClientCall clientCall) {
+        clientCall.isRetry = true;
         sendQueue.requeue(List.of(clientCall)).forEach(this::failClosed);
     }
 
-    void answered(OutboundClientCall clientCall) {
-        clientCall.releaseNumber();
-        sendQueue.moved();
+    void onResponse(OutboundClientCall clientCall) {
+        clientCall.releaseSequence();
+        sendQueue.onCallCompleted();
     }
 
-    /** A control frame must be sent. */
+    /** Wakes the sender thread to send a control frame. */
     void requestControl() {
         sendQueue.requestControl();
     }
 
     /** Fails the calls that were never sent. */
     void failUnsent(SynapClientException reason) {
-        List<OutboundClientCall> unsent = sendQueue.unsent();
+        List<OutboundClientCall> unsent = sendQueue.removeUnsent();
         // As in failOverdue, the application's code must not block this thread.
         var _ = Thread.ofVirtual().name("synap-client-refused").start(() -> unsent.forEach(each -> fail(each, reason)));
     }
 
     /** Fails calls whose deadline has passed. */
     void failOverdue(long now) {
-        List<OutboundClientCall> late = new ArrayList<>(sendQueue.overdue(now));
+        List<OutboundClientCall> late = new ArrayList<>(sendQueue.removeOverdue(now));
         List<OutboundClientCall> expired = new ArrayList<>();
         WebSocketClientConnection open = connection;
         if (open != null) {
@@ -374,18 +375,18 @@ final class ClientCallSender implements Runnable {
         if (!late.isEmpty() || !expired.isEmpty()) {
             // Completing a call runs the application's code, which must not block the timer.
             var _ = Thread.ofVirtual().name("synap-client-late").start(() -> {
-                late.forEach(this::overdue);
-                expired.forEach(each -> each.call.completeExceptionally(tooLate(each)));
+                late.forEach(this::failTimedOut);
+                expired.forEach(each -> each.call.completeExceptionally(timeoutError(each)));
             });
         }
-        sendQueue.moved();
+        sendQueue.onCallCompleted();
     }
 
-    private void overdue(OutboundClientCall clientCall) {
-        fail(clientCall, tooLate(clientCall));
+    private void failTimedOut(OutboundClientCall clientCall) {
+        fail(clientCall, timeoutError(clientCall));
     }
 
-    private SynapClientException tooLate(OutboundClientCall clientCall) {
+    private SynapClientException timeoutError(OutboundClientCall clientCall) {
         if (!clientCall.wasSent()) {
             return connection == null
                     ? notConnected()
@@ -399,23 +400,23 @@ final class ClientCallSender implements Runnable {
 
     /** The error for a missing connection, with the reason. */
     SynapClientException notConnected() {
-        String why = disconnectReason;
-        String message = ClientFault.NOT_CONNECTED.message() + (why.isEmpty() ? "" : "; " + why);
+        String reason = disconnectReason;
+        String message = ClientFault.NOT_CONNECTED.message() + (reason.isEmpty() ? "" : "; " + reason);
         return SynapClientException.of(ClientFault.NOT_CONNECTED, message, null);
     }
 
     private void fail(OutboundClientCall clientCall, SynapClientException reason) {
-        clientCall.releaseNumber();
+        clientCall.releaseSequence();
         clientCall.call.failed(reason);
     }
 
     private void failClosed(OutboundClientCall clientCall) {
-        boolean undecided = clientCall.wasSent() && clientCall.call.command().isOrdered();
+        boolean isIndeterminate = clientCall.wasSent() && clientCall.call.command().isOrdered();
         fail(
                 clientCall,
-                undecided
+                isIndeterminate
                         ? SynapClientException.undecided(
-                                ClientFault.CLIENT_CLOSED, "the client was closed before the answer came")
+                                ClientFault.CLIENT_CLOSED, "the client was closed before the response arrived")
                         : SynapClientException.of(ClientFault.CLIENT_CLOSED));
     }
 
@@ -425,29 +426,29 @@ final class ClientCallSender implements Runnable {
     }
 
     /**
-     * Waits for the accepted calls, except calls that may wait at the server. This polls, because closing is rare and
-     * answers should not be slowed down by signalling.
+     * Waits for the accepted calls, except long polls. It polls, because closing is rare and signalling would slow down
+     * every response.
      */
-    void awaitCalls(Duration most) {
-        long end = System.nanoTime() + most.toNanos();
+    void awaitCalls(Duration timeout) {
+        long end = System.nanoTime() + timeout.toNanos();
         while (isBusy()
                 && end - System.nanoTime() > 0
                 && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(this, FINISH_LOOK_NANOS);
+            LockSupport.parkNanos(this, DRAIN_POLL_NANOS);
         }
     }
 
     private boolean isBusy() {
-        if (!wire.tryLock()) {
-            // Calls that are moving from the backlog into a frame are in neither.
+        if (!wireLock.tryLock()) {
+            // The lock holder may have calls that are neither queued nor in flight yet.
             return true;
         }
         try {
             WebSocketClientConnection open = connection;
-            // In this order, because an answer in flight can add a call that gives its result back.
+            // The queue is checked last, because processing a response can enqueue an undo call.
             return (open != null && (open.inFlight.isBusy() || open.isDispatching())) || sendQueue.isBusy();
         } finally {
-            wire.unlock();
+            wireLock.unlock();
         }
     }
 
@@ -464,11 +465,11 @@ final class ClientCallSender implements Runnable {
     /** Sends a close frame, unless another thread is blocked while writing. */
     void sendCloseFrame(WebSocketClientConnection open, int code) {
         try {
-            if (wire.tryLock(FAREWELL_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+            if (wireLock.tryLock(CLOSE_LOCK_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
                 try {
                     open.sendClose(code);
                 } finally {
-                    wire.unlock();
+                    wireLock.unlock();
                 }
             }
         } catch (IOException e) {

@@ -4,19 +4,19 @@ import java.security.SecureRandom;
 import java.util.BitSet;
 
 /**
- * The session that makes retries idempotent, and its call numbers. Thread-safe.
+ * Assigns the sequence numbers by which the server deduplicates retries. Thread-safe.
  *
- * <p>The server remembers the results of a window of numbers. A number is assigned only if every number that is a whole
- * window older is answered. So the result of a repeated call is always remembered.
+ * <p>The server caches the results of a sliding window of sequence numbers. A number is assigned only if all calls at
+ * least one window older have completed, so the result of a retried call is always still cached.
  */
 final class ClientIdempotencySession {
-    /** The same as the server's. */
+    /** The size of the deduplication window, which must match the server's. */
     static final int WINDOW = 4096;
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final byte[] id = randomId();
-    private final BitSet answered = new BitSet(WINDOW);
+    private final BitSet completed = new BitSet(WINDOW);
     private long lowest = 1;
     private long next = 1;
 
@@ -30,8 +30,8 @@ final class ClientIdempotencySession {
         return id;
     }
 
-    /** The next number; 0 if the window is full. */
-    synchronized long take() {
+    /** Assigns the next sequence number; returns 0 if the window is full. */
+    synchronized long nextSequence() {
         return next - lowest < WINDOW ? next++ : 0;
     }
 
@@ -40,25 +40,25 @@ final class ClientIdempotencySession {
     }
 
     /**
-     * The call with this number will not be repeated: it was answered or has failed. 0 stands for a call without a
-     * number.
+     * Releases the sequence number of a call that has completed or failed, and will not be retried. Ignores 0, which
+     * means no number.
      */
-    void done(long number) {
+    void release(long number) {
         if (number != 0) {
-            forget(number);
+            markCompleted(number);
         }
     }
 
-    private synchronized void forget(long number) {
-        answered.set((int) (number % WINDOW));
-        while (lowest < next && answered.get((int) (lowest % WINDOW))) {
-            answered.clear((int) (lowest % WINDOW));
+    private synchronized void markCompleted(long number) {
+        completed.set((int) (number % WINDOW));
+        while (lowest < next && completed.get((int) (lowest % WINDOW))) {
+            completed.clear((int) (lowest % WINDOW));
             lowest++;
         }
     }
 
-    /** The lowest number that is not done; all numbers below it are. */
-    synchronized long answeredBelow() {
+    /** Returns the lowest sequence number that is still outstanding. */
+    synchronized long lowWaterMark() {
         return lowest;
     }
 }

@@ -14,46 +14,45 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that wait to be sent, in the order in which they were made. Thread-safe.
+ * The calls that wait to be sent, in submission order. Thread-safe.
  *
- * <p>The number of calls and their size are limited; at the limit callers block. A call that has to be repeated keeps
- * its place, so it goes before all later calls. Some calls cannot be sent although there is a connection: calls without
- * a number when the session's window is full, and calls that the server may delay when too many of them are in
- * progress. These step aside, so that others can pass.
+ * <p>The queue is bounded by call count and bytes; callers block when it is full. A retried call keeps its position
+ * ahead of all later calls. To avoid head-of-line blocking, two kinds of calls are parked in side queues: calls that
+ * need a sequence number while the session window is full, and long polls while too many are in flight.
  */
 final class ClientSendQueue {
     /** The maximum calls batched into one frame. */
-    private static final int TAKEN_CALLS_MAX = 1024;
+    private static final int BATCH_CALLS_MAX = 1024;
 
-    private static final int TAKEN_BYTES_MAX = 64 * 1024;
+    private static final int BATCH_BYTES_MAX = 64 * 1024;
 
     private final ClientSessions sessions;
     private final int callsMax;
     private final long bytesMax;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition room = lock.newCondition();
-    private final Condition work = lock.newCondition();
+    private final Condition notFull = lock.newCondition();
+    private final Condition workAvailable = lock.newCondition();
 
     // Guarded by the lock.
-    private final ArrayDeque<OutboundClientCall> first = new ArrayDeque<>();
-    private final ArrayDeque<OutboundClientCall> again = new ArrayDeque<>();
+    private final ArrayDeque<OutboundClientCall> priorityCalls = new ArrayDeque<>();
+    private final ArrayDeque<OutboundClientCall> retries = new ArrayDeque<>();
     private final ArrayDeque<OutboundClientCall> waiting = new ArrayDeque<>();
-    private final ArrayDeque<OutboundClientCall> numberless = new ArrayDeque<>();
-    private final ArrayDeque<OutboundClientCall> patient = new ArrayDeque<>();
+    private final ArrayDeque<OutboundClientCall> awaitingSequence = new ArrayDeque<>();
+    private final ArrayDeque<OutboundClientCall> parkedLongPolls = new ArrayDeque<>();
     private int calls;
     private long bytes;
-    private long orders;
+    private long nextOrder;
     private boolean connected;
-    /** The last attempt to connect failed, or the connection is lost. */
+    /** Whether the last connection attempt failed or the connection is lost. */
     private boolean unreachable;
 
-    private boolean urgent;
-    /** The maximum number of calls is in flight. */
+    private boolean controlPending;
+    /** Whether the in-flight limit is reached. */
     private boolean full;
 
     private boolean closed;
 
-    /** Written under the lock: no waiting call can be sent before a call in flight is answered. */
+    /** Whether no queued call can be sent until an in-flight call completes. Written under the lock. */
     private volatile boolean stalled;
 
     ClientSendQueue(ClientSessions sessions, int callsMax, long bytesMax) {
@@ -74,13 +73,13 @@ final class ClientSendQueue {
         try {
             long end = clientCall.call.deadlineNanos();
             if (waitMax.isPresent()) {
-                long most = System.nanoTime() + waitMax.get().toNanos();
-                end = most - end < 0 ? most : end;
+                long blockDeadline = System.nanoTime() + waitMax.get().toNanos();
+                end = blockDeadline - end < 0 ? blockDeadline : end;
             }
             while (!closed && !hasCapacity(clientCall)) {
-                long left = end - System.nanoTime();
-                boolean mayWait = left > 0 && (waitMax.isPresent() || !unreachable);
-                if (!mayWait || room.awaitNanos(left) <= 0) {
+                long remainingNanos = end - System.nanoTime();
+                boolean mayWait = remainingNanos > 0 && (waitMax.isPresent() || !unreachable);
+                if (!mayWait || notFull.awaitNanos(remainingNanos) <= 0) {
                     return SynapClientException.of(ClientFault.TOO_MANY_IN_FLIGHT);
                 }
             }
@@ -108,15 +107,15 @@ final class ClientSendQueue {
     }
 
     /**
-     * Like {@link #offer}, but ignores the limit: for the transport's own calls, of which there are few.
+     * Like {@link #offer}, but ignores the limit. Used for the transport's few internal calls.
      *
-     * @param before whether it is sent before all other calls
+     * @param isPriority whether the call is sent ahead of all others
      */
     @Nullable
-    SynapClientException add(OutboundClientCall clientCall, boolean before) {
+    SynapClientException add(OutboundClientCall clientCall, boolean isPriority) {
         lock.lock();
         try {
-            return accept(clientCall, before ? first : waiting);
+            return accept(clientCall, isPriority ? priorityCalls : waiting);
         } finally {
             lock.unlock();
         }
@@ -126,42 +125,45 @@ final class ClientSendQueue {
         return calls < callsMax && (bytes + clientCall.bytes <= bytesMax || calls == 0);
     }
 
-    private @Nullable SynapClientException accept(OutboundClientCall clientCall, ArrayDeque<OutboundClientCall> place) {
+    private @Nullable SynapClientException accept(OutboundClientCall clientCall, ArrayDeque<OutboundClientCall> queue) {
         if (closed) {
             return SynapClientException.of(ClientFault.CLIENT_CLOSED);
         }
-        clientCall.order = orders++;
-        place.add(clientCall);
-        count(clientCall);
+        clientCall.order = nextOrder++;
+        queue.add(clientCall);
+        addToTotals(clientCall);
         if (!full) {
             stalled = false;
         }
         if (connected && !stalled) {
-            work.signal();
+            workAvailable.signal();
         }
         return null;
     }
 
-    /** Whether the call can be sent directly, because no other call waits. Then it gets its place in the order. */
-    boolean pass(OutboundClientCall clientCall) {
+    /**
+     * Lets a call bypass the queue if nothing is waiting, and assigns its position in the order. Returns false
+     * otherwise.
+     */
+    boolean tryBypass(OutboundClientCall clientCall) {
         lock.lock();
         try {
-            if (closed || urgent || calls > 0) {
+            if (closed || controlPending || calls > 0) {
                 return false;
             }
-            clientCall.order = orders++;
+            clientCall.order = nextOrder++;
             return true;
         } finally {
             lock.unlock();
         }
     }
 
-    /** Blocks until a call or a control frame can be sent; false when the backlog is closed. */
+    /** Blocks until a call or a control frame can be sent; returns false when the queue is closed. */
     boolean awaitWork() throws InterruptedException {
         lock.lock();
         try {
-            while (!closed && !urgent && !(connected && calls > 0 && !stalled)) {
-                work.await();
+            while (!closed && !controlPending && !(connected && calls > 0 && !stalled)) {
+                workAvailable.await();
             }
             return !closed;
         } finally {
@@ -169,59 +171,59 @@ final class ClientSendQueue {
         }
     }
 
-    /** A control frame must be sent: a ping, or the response to one. */
+    /** Wakes the sender thread to send a ping, a pong or a cancel request. */
     void requestControl() {
         lock.lock();
         try {
-            urgent = true;
-            work.signal();
+            controlPending = true;
+            workAvailable.signal();
         } finally {
             lock.unlock();
         }
     }
 
-    /** There is no connection for control frames. */
+    /** Discards the pending control request, because there is no connection. */
     void clearControl() {
         lock.lock();
         try {
-            urgent = false;
+            controlPending = false;
         } finally {
             lock.unlock();
         }
     }
 
-    /** An attempt to connect failed. This also ends the waiting of callers that wait for room. */
+    /** Records a failed connection attempt, and wakes the callers that wait for capacity. */
     void failedToConnect() {
         lock.lock();
         try {
             unreachable = true;
-            room.signalAll();
+            notFull.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    void connected(boolean now) {
+    void connected(boolean isConnected) {
         lock.lock();
         try {
-            connected = now;
-            unreachable = !now;
+            connected = isConnected;
+            unreachable = !isConnected;
             stalled = false;
             full = false;
-            work.signal();
+            workAvailable.signal();
         } finally {
             lock.unlock();
         }
     }
 
-    /** A call in flight was answered or has failed. */
-    void moved() {
+    /** Wakes a stalled sender after an in-flight call has completed or failed. */
+    void onCallCompleted() {
         if (stalled) {
             lock.lock();
             try {
                 stalled = false;
                 full = false;
-                work.signal();
+                workAvailable.signal();
             } finally {
                 lock.unlock();
             }
@@ -229,48 +231,48 @@ final class ClientSendQueue {
     }
 
     /**
-     * Takes calls for one frame.
+     * Dequeues the calls for one frame.
      *
-     * @param taken receives the calls that can be sent on this connection; they get their numbers
+     * @param batch receives the calls that can be sent on this connection, with their sequence numbers assigned
      * @param dropped receives the calls that can no longer be sent
      */
-    void take(WebSocketClientConnection on, List<OutboundClientCall> taken, List<OutboundClientCall> dropped) {
+    void take(WebSocketClientConnection connection, List<OutboundClientCall> batch, List<OutboundClientCall> dropped) {
         lock.lock();
         try {
-            urgent = false;
-            // Set first, so that an answer that arrives from here on is not missed.
+            controlPending = false;
+            // Set first, so that a concurrent response cannot cause a lost wakeup.
             stalled = true;
-            InFlightClientCalls inFlight = on.inFlight;
-            int free = inFlight.free();
-            int freeWaits = inFlight.freeWaits();
+            InFlightClientCalls inFlight = connection.inFlight;
+            int free = inFlight.freeSlots();
+            int freeWaits = inFlight.freeLongPollSlots();
             int size = 0;
-            ArrayDeque<OutboundClientCall> source = source(freeWaits);
-            while (source != null && taken.size() < Math.min(free, TAKEN_CALLS_MAX)) {
+            ArrayDeque<OutboundClientCall> source = nextQueue(freeWaits);
+            while (source != null && batch.size() < Math.min(free, BATCH_CALLS_MAX)) {
                 OutboundClientCall next = source.element();
-                if (!taken.isEmpty() && size + next.bytes > TAKEN_BYTES_MAX) {
+                if (!batch.isEmpty() && size + next.bytes > BATCH_BYTES_MAX) {
                     break;
                 }
                 source.remove();
-                if (next.call.isDone() || (next.only != null && next.only != on)) {
-                    uncount(next);
+                if (next.call.isDone() || (next.pinnedConnection != null && next.pinnedConnection != connection)) {
+                    subtractFromTotals(next);
                     dropped.add(next);
                 } else if (next.call.mayWait() && freeWaits <= 0) {
-                    patient.add(next);
-                } else if (next.isNumbered() && next.number == 0 && !numbered(next)) {
-                    next.stoodAside = true;
-                    numberless.add(next);
+                    parkedLongPolls.add(next);
+                } else if (next.needsSequence() && next.sequence == 0 && !tryAssignSequence(next)) {
+                    next.isParked = true;
+                    awaitingSequence.add(next);
                 } else {
-                    uncount(next);
-                    taken.add(next);
+                    subtractFromTotals(next);
+                    batch.add(next);
                     size += next.bytes;
                     freeWaits -= next.call.mayWait() ? 1 : 0;
                 }
-                source = source(freeWaits);
+                source = nextQueue(freeWaits);
             }
-            full = taken.size() >= free;
+            full = batch.size() >= free;
             stalled = calls > 0 && (full || source == null);
-            if (lock.hasWaiters(room)) {
-                room.signalAll();
+            if (lock.hasWaiters(notFull)) {
+                notFull.signalAll();
             }
         } finally {
             lock.unlock();
@@ -278,25 +280,25 @@ final class ClientSendQueue {
     }
 
     /** The queue with the next call that can be sent; null if there is none. */
-    private @Nullable ArrayDeque<OutboundClientCall> source(int freeWaits) {
-        if (!first.isEmpty()) {
-            return first;
+    private @Nullable ArrayDeque<OutboundClientCall> nextQueue(int freeWaits) {
+        if (!priorityCalls.isEmpty()) {
+            return priorityCalls;
         }
-        if (!patient.isEmpty() && freeWaits > 0) {
-            return patient;
+        if (!parkedLongPolls.isEmpty() && freeWaits > 0) {
+            return parkedLongPolls;
         }
-        if (!numberless.isEmpty() && !sessions.isFull()) {
-            return numberless;
+        if (!awaitingSequence.isEmpty() && !sessions.isFull()) {
+            return awaitingSequence;
         }
-        if (!again.isEmpty()) {
-            return again;
+        if (!retries.isEmpty()) {
+            return retries;
         }
         return waiting.isEmpty() ? null : waiting;
     }
 
-    /** Calls that stepped aside get their numbers first. */
-    private boolean numbered(OutboundClientCall clientCall) {
-        if (!clientCall.stoodAside && !numberless.isEmpty()) {
+    /** Tries to assign a sequence number. Parked calls have precedence. */
+    private boolean tryAssignSequence(OutboundClientCall clientCall) {
+        if (!clientCall.isParked && !awaitingSequence.isEmpty()) {
             return false;
         }
         return sessions.assign(clientCall);
@@ -313,16 +315,16 @@ final class ClientSendQueue {
                 return List.copyOf(unsent);
             }
             List<OutboundClientCall> sorted = new ArrayList<>(unsent);
-            unsent.forEach(this::count);
-            numberless.forEach(each -> each.stoodAside = false);
-            for (ArrayDeque<OutboundClientCall> aside : List.of(again, numberless, patient)) {
-                sorted.addAll(aside);
-                aside.clear();
+            unsent.forEach(this::addToTotals);
+            awaitingSequence.forEach(each -> each.isParked = false);
+            for (ArrayDeque<OutboundClientCall> queue : List.of(retries, awaitingSequence, parkedLongPolls)) {
+                sorted.addAll(queue);
+                queue.clear();
             }
             sorted.sort(Comparator.comparingLong(each -> each.order));
-            again.addAll(sorted);
+            retries.addAll(sorted);
             stalled = false;
-            work.signal();
+            workAvailable.signal();
             return List.of();
         } finally {
             lock.unlock();
@@ -330,33 +332,33 @@ final class ClientSendQueue {
     }
 
     /** Removes calls whose deadline has passed or that were cancelled. */
-    List<OutboundClientCall> overdue(long now) {
-        return removeIf(clientCall -> clientCall.isOver(now));
+    List<OutboundClientCall> removeOverdue(long now) {
+        return removeIf(clientCall -> clientCall.isDoneOrExpired(now));
     }
 
     /** Removes the calls that were never sent. */
-    List<OutboundClientCall> unsent() {
+    List<OutboundClientCall> removeUnsent() {
         return removeIf(clientCall -> !clientCall.wasSent());
     }
 
     /** Removes the calls that could only be sent on this connection. */
-    List<OutboundClientCall> bound(WebSocketClientConnection gone) {
-        return removeIf(clientCall -> clientCall.only == gone);
+    List<OutboundClientCall> removePinnedTo(WebSocketClientConnection lostConnection) {
+        return removeIf(clientCall -> clientCall.pinnedConnection == lostConnection);
     }
 
-    private List<OutboundClientCall> removeIf(Predicate<OutboundClientCall> leaves) {
+    private List<OutboundClientCall> removeIf(Predicate<OutboundClientCall> filter) {
         lock.lock();
         try {
             if (calls == 0) {
                 return List.of();
             }
             List<OutboundClientCall> out = new ArrayList<>();
-            for (ArrayDeque<OutboundClientCall> each : List.of(first, again, numberless, patient, waiting)) {
-                var _ = each.removeIf(clientCall -> leaves.test(clientCall) && out.add(clientCall));
+            for (ArrayDeque<OutboundClientCall> each : List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
+                var _ = each.removeIf(clientCall -> filter.test(clientCall) && out.add(clientCall));
             }
-            out.forEach(this::uncount);
+            out.forEach(this::subtractFromTotals);
             if (!out.isEmpty()) {
-                room.signalAll();
+                notFull.signalAll();
             }
             return out;
         } finally {
@@ -368,7 +370,7 @@ final class ClientSendQueue {
     boolean isBusy() {
         lock.lock();
         try {
-            return calls > patient.size();
+            return calls > parkedLongPolls.size();
         } finally {
             lock.unlock();
         }
@@ -380,26 +382,26 @@ final class ClientSendQueue {
         try {
             closed = true;
             List<OutboundClientCall> all = new ArrayList<>(calls);
-            for (ArrayDeque<OutboundClientCall> each : List.of(first, again, numberless, patient, waiting)) {
+            for (ArrayDeque<OutboundClientCall> each : List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
                 all.addAll(each);
                 each.clear();
             }
             calls = 0;
             bytes = 0;
-            room.signalAll();
-            work.signalAll();
+            notFull.signalAll();
+            workAvailable.signalAll();
             return all;
         } finally {
             lock.unlock();
         }
     }
 
-    private void count(OutboundClientCall clientCall) {
+    private void addToTotals(OutboundClientCall clientCall) {
         calls++;
         bytes += clientCall.bytes;
     }
 
-    private void uncount(OutboundClientCall clientCall) {
+    private void subtractFromTotals(OutboundClientCall clientCall) {
         calls--;
         bytes -= clientCall.bytes;
     }

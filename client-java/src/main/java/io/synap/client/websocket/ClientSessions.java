@@ -1,28 +1,29 @@
 package io.synap.client.websocket;
 
 /**
- * Numbers the calls that the server executes once. Only the thread that holds the wire lock assigns numbers.
+ * Assigns sessions and sequence numbers to the calls that the server deduplicates. Only the holder of the wire lock
+ * assigns them.
  *
- * <p>A call that waits at the server holds back its session's window. So such calls have their own session, which is
- * replaced when its window is full; the calls that still wait keep the former one.
+ * <p>A long poll would keep its session's window from advancing. Long polls therefore have their own session, which is
+ * replaced when its window is full; outstanding polls keep the previous session.
  */
 final class ClientSessions {
-    private final ClientIdempotencySession writes = new ClientIdempotencySession();
-    private ClientIdempotencySession waits = new ClientIdempotencySession();
+    private final ClientIdempotencySession writeSession = new ClientIdempotencySession();
+    private ClientIdempotencySession longPollSession = new ClientIdempotencySession();
 
-    /** Gives the call its session and its number; false if it must wait for earlier answers. */
+    /** Assigns a session and a sequence number. Returns false if the window is full. */
     boolean assign(OutboundClientCall clientCall) {
-        if (clientCall.call.mayWait() && waits.isFull()) {
-            waits = new ClientIdempotencySession();
+        if (clientCall.call.mayWait() && longPollSession.isFull()) {
+            longPollSession = new ClientIdempotencySession();
         }
-        ClientIdempotencySession session = clientCall.call.mayWait() ? waits : writes;
-        clientCall.number = session.take();
-        clientCall.session = clientCall.number == 0 ? null : session;
-        return clientCall.number != 0;
+        ClientIdempotencySession session = clientCall.call.mayWait() ? longPollSession : writeSession;
+        clientCall.sequence = session.nextSequence();
+        clientCall.session = clientCall.sequence == 0 ? null : session;
+        return clientCall.sequence != 0;
     }
 
-    /** Whether writes must wait for earlier answers. */
+    /** Whether the window of the write session is full. */
     boolean isFull() {
-        return writes.isFull();
+        return writeSession.isFull();
     }
 }

@@ -27,24 +27,24 @@ final class ClientSubscriptionRegistry {
     /** The maximum number of subscriptions; a server's default limit per connection is lower. */
     private static final int FEEDS_MAX = 100_000;
 
-    /** A command about a subscription that the server has refused for the moment. */
+    /** A scheduled retry of a credit or close command that the server has temporarily refused. */
     private record Repeat(long dueNanos, Runnable send) {}
 
     private final ClientCallSender callSender;
     private final long deadlineNanos;
-    private final Set<ResumableSubscription> all = ConcurrentHashMap.newKeySet();
-    private final Map<String, ResumableSubscription> named = new ConcurrentHashMap<>();
-    private final AtomicLong names = new AtomicLong();
+    private final Set<ResumableSubscription> subscriptions = ConcurrentHashMap.newKeySet();
+    private final Map<String, ResumableSubscription> byName = new ConcurrentHashMap<>();
+    private final AtomicLong nameCounter = new AtomicLong();
 
     // Guarded by this.
     private final ArrayDeque<ResumableSubscription> pending = new ArrayDeque<>();
-    private final List<ResumableSubscription> later = new ArrayList<>();
-    /** At most two for each subscription that the server has: its credit and its close. */
-    private final List<Repeat> repeats = new ArrayList<>();
+    private final List<ResumableSubscription> backingOff = new ArrayList<>();
+    /** The scheduled retries: at most one credit and one close command per server-side subscription. */
+    private final List<Repeat> retries = new ArrayList<>();
 
     private @Nullable WebSocketClientConnection connection;
     private int opening;
-    private boolean pumping;
+    private boolean isOpeningPending;
     private boolean closed;
 
     ClientSubscriptionRegistry(ClientCallSender callSender, long deadlineNanos) {
@@ -55,15 +55,15 @@ final class ClientSubscriptionRegistry {
     Feed open(Feed.Request request, Feed.Listener listener) {
         ResumableSubscription resumableSubscription = new ResumableSubscription(this, callSender, request, listener, deadlineNanos);
         Optional<SynapClientException> refused;
-        WebSocketClientConnection on = null;
+        WebSocketClientConnection target = null;
         synchronized (this) {
             refused = refusal();
             if (refused.isEmpty()) {
-                on = admit(resumableSubscription);
+                target = admit(resumableSubscription);
             }
         }
-        if (on != null) {
-            resumableSubscription.subscribe(on);
+        if (target != null) {
+            resumableSubscription.subscribe(target);
         } else if (refused.isPresent()) {
             resumableSubscription.end(refused);
         }
@@ -74,7 +74,7 @@ final class ClientSubscriptionRegistry {
         if (closed) {
             return Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED));
         }
-        return all.size() < FEEDS_MAX
+        return subscriptions.size() < FEEDS_MAX
                 ? Optional.empty()
                 : Optional.of(SynapClientException.unsent(
                         ClientFault.TOO_MANY_IN_FLIGHT,
@@ -82,11 +82,11 @@ final class ClientSubscriptionRegistry {
     }
 
     /**
-     * The connection, if the subscription can be opened at once on the calling thread. Then commands that this thread
-     * sends later are executed after it.
+     * Registers a subscription. Returns the connection if the calling thread can open it immediately, which orders it
+     * before that thread's later commands; otherwise queues it and returns null.
      */
     private synchronized @Nullable WebSocketClientConnection admit(ResumableSubscription resumableSubscription) {
-        all.add(resumableSubscription);
+        subscriptions.add(resumableSubscription);
         if (connection == null || opening >= OPENING_MAX || !pending.isEmpty()) {
             pending.add(resumableSubscription);
             return null;
@@ -101,31 +101,31 @@ final class ClientSubscriptionRegistry {
      */
     private void openPending() {
         synchronized (this) {
-            if (pumping) {
+            if (isOpeningPending) {
                 return;
             }
-            pumping = true;
+            isOpeningPending = true;
         }
         while (true) {
             ResumableSubscription next;
-            WebSocketClientConnection on;
+            WebSocketClientConnection target;
             synchronized (this) {
-                on = connection;
-                next = on == null || opening >= OPENING_MAX ? null : pending.poll();
-                if (on == null || next == null) {
-                    pumping = false;
+                target = connection;
+                next = target == null || opening >= OPENING_MAX ? null : pending.poll();
+                if (target == null || next == null) {
+                    isOpeningPending = false;
                     return;
                 }
                 opening++;
             }
-            next.subscribe(on);
+            next.subscribe(target);
         }
     }
 
     /** An attempt to open a subscription has ended, so another one may start. */
-    void opened(WebSocketClientConnection on) {
+    void onOpenAttemptEnded(WebSocketClientConnection target) {
         synchronized (this) {
-            if (on != connection) {
+            if (target != connection) {
                 return;
             }
             opening--;
@@ -134,73 +134,73 @@ final class ClientSubscriptionRegistry {
     }
 
     /** Opens the subscription again on this connection after a pause. */
-    synchronized void later(ResumableSubscription resumableSubscription) {
+    synchronized void reopenAfterBackoff(ResumableSubscription resumableSubscription) {
         if (connection != null) {
-            later.add(resumableSubscription);
+            backingOff.add(resumableSubscription);
         }
     }
 
     /** Sends a command about a subscription again after a pause, or when the client closes. */
-    synchronized void repeat(long pauseNanos, Runnable send) {
-        repeats.add(new Repeat(System.nanoTime() + pauseNanos, send));
+    synchronized void scheduleRetry(long pauseNanos, Runnable send) {
+        retries.add(new Repeat(System.nanoTime() + pauseNanos, send));
     }
 
-    private void sendRepeats(Predicate<Repeat> isDue) {
+    private void sendRetries(Predicate<Repeat> isDue) {
         List<Repeat> due = new ArrayList<>();
         synchronized (this) {
-            var _ = repeats.removeIf(each -> isDue.test(each) && due.add(each));
+            var _ = retries.removeIf(each -> isDue.test(each) && due.add(each));
         }
         due.forEach(each -> each.send().run());
     }
 
-    /** The subscription missed its connection: opens it on the current or the next one. */
+    /** Queues a subscription whose connection was lost while it was opening, for the current or next connection. */
     void reopen(ResumableSubscription resumableSubscription) {
         synchronized (this) {
-            if (all.contains(resumableSubscription)) {
+            if (subscriptions.contains(resumableSubscription)) {
                 pending.add(resumableSubscription);
             }
         }
         openPending();
     }
 
-    String name(ResumableSubscription resumableSubscription) {
-        String name = "c" + names.incrementAndGet();
-        named.put(name, resumableSubscription);
+    String registerName(ResumableSubscription resumableSubscription) {
+        String name = "c" + nameCounter.incrementAndGet();
+        byName.put(name, resumableSubscription);
         return name;
     }
 
-    void forget(String name) {
-        named.remove(name);
+    void unregisterName(String name) {
+        byName.remove(name);
     }
 
     /** Removes the subscription; events that still arrive for it are ignored. */
     synchronized void remove(ResumableSubscription resumableSubscription) {
-        all.remove(resumableSubscription);
+        subscriptions.remove(resumableSubscription);
         var _ = pending.remove(resumableSubscription);
-        var _ = later.remove(resumableSubscription);
+        var _ = backingOff.remove(resumableSubscription);
     }
 
     void event(WireEvent event) {
-        ResumableSubscription resumableSubscription = named.get(event.subscription());
+        ResumableSubscription resumableSubscription = byName.get(event.subscription());
         if (resumableSubscription != null) {
             resumableSubscription.event(event);
         }
     }
 
-    /** The connection is lost. */
+    /** Marks all subscriptions for reopening after the connection is lost. */
     void interrupted() {
         synchronized (this) {
             connection = null;
             opening = 0;
-            later.clear();
-            named.clear();
+            backingOff.clear();
+            byName.clear();
             pending.clear();
-            pending.addAll(all);
+            pending.addAll(subscriptions);
         }
-        all.forEach(ResumableSubscription::interrupted);
+        subscriptions.forEach(ResumableSubscription::interrupted);
     }
 
-    /** There is a new connection. */
+    /** Reopens all subscriptions on this connection. */
     void connected(WebSocketClientConnection next) {
         synchronized (this) {
             if (closed) {
@@ -208,23 +208,23 @@ final class ClientSubscriptionRegistry {
             }
             connection = next;
             pending.clear();
-            pending.addAll(all);
+            pending.addAll(subscriptions);
         }
         openPending();
     }
 
     void failOverdue(long now) {
-        List<ResumableSubscription> tooLate = new ArrayList<>();
+        List<ResumableSubscription> timedOut = new ArrayList<>();
         synchronized (this) {
-            var _ = later.removeIf(resumableSubscription -> resumableSubscription.isDue(now) && pending.add(resumableSubscription));
+            var _ = backingOff.removeIf(resumableSubscription -> resumableSubscription.isDue(now) && pending.add(resumableSubscription));
             for (ResumableSubscription each : pending) {
                 if (each.hasWaitedTooLong(now)) {
-                    tooLate.add(each);
+                    timedOut.add(each);
                 }
             }
         }
-        tooLate.forEach(each -> each.end(Optional.of(callSender.notConnected())));
-        sendRepeats(each -> each.dueNanos() - now <= 0);
+        timedOut.forEach(each -> each.end(Optional.of(callSender.notConnected())));
+        sendRetries(each -> each.dueNanos() - now <= 0);
         openPending();
     }
 
@@ -233,9 +233,9 @@ final class ClientSubscriptionRegistry {
         synchronized (this) {
             closed = true;
             connection = null;
-            rest = List.copyOf(all);
+            rest = List.copyOf(subscriptions);
         }
-        sendRepeats(_ -> true);
+        sendRetries(_ -> true);
         rest.forEach(each -> each.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED))));
     }
 }

@@ -11,13 +11,13 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The calls on one connection that are sent and not answered. Thread-safe. */
+/** The in-flight calls of one connection, in a ring indexed by request ID. Thread-safe. */
 final class InFlightClientCalls {
     /**
-     * The maximum number of calls whose answer the server may delay. When 64 of them wait, a server without
-     * {@code connection.cancel} stops reading from the connection, even pings.
+     * The maximum number of concurrent long polls. At 64, a server without {@code connection.cancel} stops reading from
+     * the connection, even pings.
      */
-    static final int WAITS_MAX = 48;
+    static final int LONG_POLLS_MAX = 48;
 
     private static final byte[] CANCEL = Frames.command("connection.cancel");
 
@@ -27,7 +27,7 @@ final class InFlightClientCalls {
 
     private long nextId = 1;
     private volatile int count;
-    private volatile int waits;
+    private volatile int longPolls;
     private boolean closed;
 
     InFlightClientCalls(int max) {
@@ -36,35 +36,35 @@ final class InFlightClientCalls {
 
     /** Assigns an id to the call and adds it; false if the limit is reached or the connection is closed. */
     synchronized boolean add(OutboundClientCall clientCall) {
-        int now = count;
-        if (closed || now == ring.length) {
+        int currentCount = count;
+        if (closed || currentCount == ring.length) {
             return false;
         }
-        while (ring[place(nextId)] != null) {
+        while (ring[slotOf(nextId)] != null) {
             nextId++;
         }
         if (!clientCall.wasSent()) {
             clientCall.firstSentNanos = System.nanoTime();
         }
         clientCall.id = nextId++;
-        ring[place(clientCall.id)] = clientCall;
-        count = now + 1;
+        ring[slotOf(clientCall.id)] = clientCall;
+        count = currentCount + 1;
         if (clientCall.call.mayWait()) {
-            waits = waits + 1;
+            longPolls = longPolls + 1;
         }
         return true;
     }
 
     /** Removes the call with this id; null if there is none, for example because it timed out. */
     synchronized @Nullable OutboundClientCall remove(long id) {
-        OutboundClientCall clientCall = ring[place(id)];
+        OutboundClientCall clientCall = ring[slotOf(id)];
         if (clientCall == null || clientCall.id != id) {
             return null;
         }
-        ring[place(id)] = null;
+        ring[slotOf(id)] = null;
         count = count - 1;
         if (clientCall.call.mayWait()) {
-            waits = waits - 1;
+            longPolls = longPolls - 1;
         }
         return clientCall;
     }
@@ -92,13 +92,15 @@ final class InFlightClientCalls {
 
     /** Whether the call with this id can be sent again on another connection. */
     synchronized boolean isRepeatable(long id) {
-        OutboundClientCall clientCall = ring[place(id)];
+        OutboundClientCall clientCall = ring[slotOf(id)];
         return clientCall != null && clientCall.id == id && clientCall.call.command().retry() != Command.Retry.NEVER;
     }
 
-    /** The server has not executed the call. It stays here until the connection ends, so that it keeps its order. */
+    /**
+     * Marks a call as refused without execution. It stays here until the connection ends, so that it keeps its order.
+     */
     synchronized void markRefused(long id) {
-        OutboundClientCall clientCall = ring[place(id)];
+        OutboundClientCall clientCall = ring[slotOf(id)];
         if (clientCall != null && clientCall.id == id) {
             clientCall.refused = true;
         }
@@ -108,17 +110,17 @@ final class InFlightClientCalls {
         return count;
     }
 
-    /** Whether a call is in flight that the server answers without delay. */
+    /** Whether a prompt response is outstanding: that of a regular call or of a cancelled long poll. */
     synchronized boolean isBusy() {
-        return count > waits || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
+        return count > longPolls || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
     }
 
-    int free() {
+    int freeSlots() {
         return ring.length - count;
     }
 
-    int freeWaits() {
-        return WAITS_MAX - waits;
+    int freeLongPollSlots() {
+        return LONG_POLLS_MAX - longPolls;
     }
 
     /**
@@ -133,7 +135,7 @@ final class InFlightClientCalls {
         List<OutboundClientCall> overdue = new ArrayList<>();
         synchronized (this) {
             for (OutboundClientCall clientCall : ring) {
-                if (clientCall == null || !clientCall.isOver(now)) {
+                if (clientCall == null || !clientCall.isDoneOrExpired(now)) {
                     continue;
                 }
                 if (!clientCall.call.needsAnswer()) {
@@ -147,7 +149,7 @@ final class InFlightClientCalls {
         return overdue;
     }
 
-    /** The connection is closed; returns all calls that were in flight, in order. */
+    /** Closes this table, and returns all calls that were in flight, in submission order. */
     synchronized List<OutboundClientCall> close() {
         closed = true;
         List<OutboundClientCall> all = new ArrayList<>(count);
@@ -158,12 +160,12 @@ final class InFlightClientCalls {
         }
         all.sort(Comparator.comparingLong(each -> each.order));
         count = 0;
-        waits = 0;
+        longPolls = 0;
         Arrays.fill(ring, null);
         return all;
     }
 
-    private int place(long id) {
+    private int slotOf(long id) {
         return (int) (id & ring.length - 1);
     }
 }

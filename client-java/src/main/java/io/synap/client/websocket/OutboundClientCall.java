@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with its transport state. Confined to its current owner: first the backlog's lock, then the wire
- * lock, then the lock of the calls in flight.
+ * A call with its transport state. Guarded in turn by the send queue's lock, the wire lock, and the lock of the
+ * in-flight calls.
  */
 final class OutboundClientCall {
     /** The maximum size of a request besides its command and arguments: tags, lengths, id, number and attempt. */
@@ -19,11 +19,11 @@ final class OutboundClientCall {
     private static final String WAIT_MS = "wait_ms";
 
     /** The server forgets a session after ten idle minutes. A call that is repeated later could be executed twice. */
-    private static final long REPEAT_NANOS_MAX = TimeUnit.MINUTES.toNanos(9);
+    private static final long RETRY_NANOS_MAX = TimeUnit.MINUTES.toNanos(9);
 
     final Call<?> call;
-    /** The only connection that it may be sent on; null for any. */
-    final @Nullable WebSocketClientConnection only;
+    /** The only connection that this call may be sent on; null for any. */
+    final @Nullable WebSocketClientConnection pinnedConnection;
     /** The maximum size in a frame. */
     final int bytes;
     /** The ID that all attempts of an idempotent write share; empty for other calls. */
@@ -31,30 +31,30 @@ final class OutboundClientCall {
 
     private int attempts;
 
-    /** Whether it stepped aside and gets its number before later calls. */
-    boolean stoodAside;
-    /** Its position among all calls of the client. */
+    /** Whether the call was parked to wait for a sequence number, which it gets before later calls. */
+    boolean isParked;
+    /** The submission order among all calls of the client. */
     long order;
-    /** Its number in the session; 0 before it was first sent, and for calls without a number. */
-    long number;
-    /** The session of its number. */
+    /** The session sequence number; 0 before it is assigned, and for calls that need none. */
+    long sequence;
+    /** The session that assigned the sequence number. */
     @Nullable
     ClientIdempotencySession session;
-    /** Whether the server has been told, or is about to be told, to end its wait. */
+    /** Whether a cancel request for this call has been queued or sent. */
     boolean cancelled;
-    /** Its id on the current connection; 0 before it was first sent. */
+    /** The request ID on the current connection; 0 before the first send. */
     long id;
-    /** When it was first sent, by {@link System#nanoTime}. */
+    /** The time of the first send, by {@link System#nanoTime}. */
     long firstSentNanos;
-    /** Whether it was in flight on a connection that was lost. */
-    boolean repeated;
+    /** Whether this is a retry, so that an earlier attempt may have been executed. */
+    boolean isRetry;
 
     /** Whether the current connection has refused it because the login has ended. */
     boolean refused;
 
-    OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection only) {
+    OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection pinnedConnection) {
         this.call = call;
-        this.only = only;
+        this.pinnedConnection = pinnedConnection;
         this.retryId = call.command().isFenced() ? ClientIdempotencySession.randomId() : NO_RETRY_ID;
         long size = (long) call.command().encoded().length
                 + call.arguments().size()
@@ -64,26 +64,26 @@ final class OutboundClientCall {
         this.bytes = (int) Math.min(size, Integer.MAX_VALUE);
     }
 
-    boolean isNumbered() {
+    boolean needsSequence() {
         return call.command().retry() == Command.Retry.IN_SESSION;
     }
 
-    /** It will not be repeated, so its session may forget its result. Call this once. */
-    void releaseNumber() {
+    /** Releases the sequence number when the call will no longer be retried. Must be called only once. */
+    void releaseSequence() {
         if (session != null) {
-            session.done(number);
+            session.release(sequence);
         }
     }
 
     /** Counts an attempt and returns its number; 0 if the server has no use for it. */
     int nextAttempt() {
-        return isNumbered() || retryId.length > 0 ? ++attempts : 0;
+        return needsSequence() || retryId.length > 0 ? ++attempts : 0;
     }
 
     /** A retry waits only for the remaining time. That is at least a millisecond, so that it stays a blocking call. */
     Arguments nextArguments() {
         Arguments arguments = call.arguments();
-        if (repeated && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole(long millis) && millis > 0) {
+        if (isRetry && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole(long millis) && millis > 0) {
             long leftNanos = TimeUnit.MILLISECONDS.toNanos(millis) - (System.nanoTime() - firstSentNanos);
             return arguments.without(WAIT_MS).integer(WAIT_MS, Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
         }
@@ -95,9 +95,9 @@ final class OutboundClientCall {
     }
 
     /** Whether its deadline has passed or it was completed or cancelled. */
-    boolean isOver(long now) {
+    boolean isDoneOrExpired(long now) {
         return call.isDone()
                 || call.deadlineNanos() - now <= 0
-                || (repeated && attempts > 0 && now - firstSentNanos > REPEAT_NANOS_MAX);
+                || (isRetry && attempts > 0 && now - firstSentNanos > RETRY_NANOS_MAX);
     }
 }

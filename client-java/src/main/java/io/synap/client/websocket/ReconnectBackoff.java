@@ -21,13 +21,13 @@ final class ReconnectBackoff {
                 new Backoff(Duration.ofMillis(Math.min(minMillis, maxMillis)), Duration.ofMillis(maxMillis), random);
     }
 
-    /** Another attempt failed; returns the milliseconds until the next one. */
+    /** Records a failed attempt, and returns the delay before the next one in milliseconds. */
     long failed() {
         failures++;
         return failures % endpoints != 0 ? 0 : Math.max(1, rounds.next().toMillis());
     }
 
-    /** A connection was stable. */
+    /** Resets the backoff after a stable connection. */
     void reset() {
         failures = 0;
         rounds.reset();

@@ -18,11 +18,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription. Thread-safe.
+ * A subscription that resumes from its last cursor after a reconnect. Thread-safe.
  *
- * <p>It waits for a connection, is opened, and waits again when the connection is lost. If the server had accepted it
- * before and now returns a temporary error or LIMIT_REACHED, it is retried. A permanent error ends it, for example an
- * expired cursor or a deleted room.
+ * <p>It waits for a connection, is opened, and waits again when the connection is lost. Once the server has accepted
+ * it, transient errors and LIMIT_REACHED are retried. A permanent error, such as an expired cursor or a deleted room,
+ * ends it.
  */
 final class ResumableSubscription implements Feed {
     private static final System.Logger LOG = System.getLogger(WebSocketTransport.class.getName());
@@ -42,23 +42,23 @@ final class ResumableSubscription implements Feed {
     private final ClientCallSender callSender;
     private final Request request;
     private final Command command;
-    private final SerialSubscriptionListener told;
+    private final SerialSubscriptionListener serialListener;
     private final long deadlineNanos;
     private final long firstDeadline;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     // Guarded by this.
     private State state = State.WAITING;
-    private @Nullable WebSocketClientConnection on;
+    private @Nullable WebSocketClientConnection currentConnection;
     private String name = "";
     private final SubscriptionResumePosition position;
     private boolean openedBefore;
-    /** Whether a limit of the server has ended or refused it since it was last open. */
+    /** Whether the subscription has hit LIMIT_REACHED since it was last open. */
     private boolean isLimited;
 
     private long retryNanos = RETRY_NANOS_MIN;
     private long dueNanos;
-    /** Credit that the server does not know of yet, while another message with credit is being sent. */
+    /** The credit accumulated while another credit request is in flight. */
     private long unsentCredit;
 
     private boolean sendingCredit;
@@ -75,110 +75,110 @@ final class ResumableSubscription implements Feed {
         this.callSender = callSender;
         this.request = request;
         this.command = Command.once(request.command().name());
-        this.told = new SerialSubscriptionListener(listener);
+        this.serialListener = new SerialSubscriptionListener(listener);
         this.position = new SubscriptionResumePosition(request.cursor());
         this.deadlineNanos = deadlineNanos;
         this.firstDeadline = System.nanoTime() + deadlineNanos;
     }
 
-    /** Starts to open it. */
+    /** Sends the subscribe request on this connection. */
     void subscribe(WebSocketClientConnection next) {
-        int credit = told.credit(request.credit());
+        int credit = serialListener.credit(request.credit());
         Arguments arguments;
-        String now;
+        String attemptName;
         synchronized (this) {
             arguments = position.applyTo(request.arguments());
             if (state != State.WAITING) {
-                now = "";
+                attemptName = "";
             } else {
                 state = State.OPENING;
-                on = next;
-                name = subscriptionRegistry.name(this);
+                currentConnection = next;
+                name = subscriptionRegistry.registerName(this);
                 unsentCredit = 0;
                 sendingCredit = false;
                 revoking = false;
-                now = name;
+                attemptName = name;
                 arguments.text("subscription", name).integer("credit", credit);
             }
         }
-        if (now.isEmpty()) {
-            subscriptionRegistry.opened(next);
+        if (attemptName.isEmpty()) {
+            subscriptionRegistry.onOpenAttemptEnded(next);
             return;
         }
         Call<Value> call = call(command, arguments);
         var _ = call.whenComplete((description, failure) -> {
             if (failure != null) {
-                refused(next, now, failure);
+                onSubscribeFailed(next, attemptName, failure);
             } else if (description instanceof Value.Structure) {
-                opened(next, now, description);
+                opened(next, attemptName, description);
             } else {
-                refused(next, now, new BadFrameException(command + " received the invalid answer " + description));
+                onSubscribeFailed(next, attemptName, new BadFrameException(command + " received the invalid response " + description));
             }
-            subscriptionRegistry.opened(next);
+            subscriptionRegistry.onOpenAttemptEnded(next);
         });
         callSender.sendFirst(new OutboundClientCall(call, next));
     }
 
-    private Call<Value> call(Command asked, Arguments arguments) {
-        return new Call<>(asked, arguments, WireValue::tree, System.nanoTime() + deadlineNanos);
+    private Call<Value> call(Command controlCommand, Arguments arguments) {
+        return new Call<>(controlCommand, arguments, WireValue::tree, System.nanoTime() + deadlineNanos);
     }
 
-    private void opened(WebSocketClientConnection where, String as, Value description) {
-        boolean wanted;
+    private void opened(WebSocketClientConnection connection, String attemptName, Value description) {
+        boolean isStillOpening;
         synchronized (this) {
-            if (on != where || !name.equals(as)) {
+            if (currentConnection != connection || !name.equals(attemptName)) {
                 return;
             }
-            wanted = state == State.OPENING;
-            if (wanted) {
+            isStillOpening = state == State.OPENING;
+            if (isStillOpening) {
                 state = State.OPEN;
                 openedBefore = true;
-                // The same limit can end it again at once, so only an event resets the backoff then.
+                // After LIMIT_REACHED only an event resets the backoff, because the limit can be hit again immediately.
                 retryNanos = isLimited ? retryNanos : RETRY_NANOS_MIN;
                 isLimited = false;
                 position.opened(description);
             }
         }
-        if (!wanted) {
-            sendClose(where, as);
+        if (!isStillOpening) {
+            sendClose(connection, attemptName);
             return;
         }
-        told.opened(description);
+        serialListener.opened(description);
         sendCredit();
     }
 
-    private void refused(WebSocketClientConnection where, String as, Throwable failure) {
-        SynapClientException reason = failure instanceof SynapClientException known
-                ? known
+    private void onSubscribeFailed(WebSocketClientConnection connection, String attemptName, Throwable failure) {
+        SynapClientException reason = failure instanceof SynapClientException clientError
+                ? clientError
                 : SynapClientException.of(ClientFault.PROTOCOL_BROKEN, String.valueOf(failure.getMessage()), failure);
-        boolean again;
-        boolean missed;
+        boolean shouldRetry;
+        boolean lostConnection;
         synchronized (this) {
-            if (on != where || !name.equals(as)) {
+            if (currentConnection != connection || !name.equals(attemptName)) {
                 return;
             }
-            // The loss was reported before this was sent on that connection, or the sender was late.
-            missed = state != State.OVER && reason.is(ClientFault.CONNECTION_LOST);
-            if (missed) {
+            // The subscribe request raced with the loss of its connection, so it must be queued again.
+            lostConnection = state != State.OVER && reason.is(ClientFault.CONNECTION_LOST);
+            if (lostConnection) {
                 state = State.WAITING;
             }
-            again = !missed && state != State.OVER && openedBefore && isTransient(reason);
-            if (!again) {
-                // No opening is in flight, so its end needs no close.
-                on = null;
+            shouldRetry = !lostConnection && state != State.OVER && openedBefore && isTransient(reason);
+            if (!shouldRetry) {
+                // No subscribe request is in flight, so no close request is needed.
+                currentConnection = null;
             }
         }
-        if (missed) {
-            subscriptionRegistry.forget(as);
+        if (lostConnection) {
+            subscriptionRegistry.unregisterName(attemptName);
             subscriptionRegistry.reopen(this);
-        } else if (again) {
+        } else if (shouldRetry) {
             warnOfLimit(reason);
-            reopen(where, as);
+            reopen(connection, attemptName);
         } else {
             end(Optional.of(reason));
             if (reason.is(ClientFault.DEADLINE_PASSED)) {
                 // The server can still open it, and would lease messages to it.
-                sendClose(where, as);
+                sendClose(connection, attemptName);
             } else {
                 closed.complete(null);
             }
@@ -191,7 +191,7 @@ final class ResumableSubscription implements Feed {
                 || reason.is(ErrorCode.LIMIT_REACHED);
     }
 
-    /** A limit can last until an operator acts, so each interruption by one is logged. */
+    /** Logs LIMIT_REACHED once per interruption, because it can persist until an operator acts. */
     private void warnOfLimit(SynapClientException reason) {
         synchronized (this) {
             if (isLimited || !reason.is(ErrorCode.LIMIT_REACHED)) {
@@ -202,11 +202,11 @@ final class ResumableSubscription implements Feed {
         LOG.log(System.Logger.Level.WARNING, "retrying a subscription ({0}): {1}", command.name(), reason.detail());
     }
 
-    /** Opens it again on the same connection, after a pause. */
-    private void reopen(WebSocketClientConnection where, String as) {
+    /** Resubscribes on the same connection after a backoff. */
+    private void reopen(WebSocketClientConnection connection, String attemptName) {
         boolean wasOpen;
         synchronized (this) {
-            if (state == State.OVER || on != where || !name.equals(as)) {
+            if (state == State.OVER || currentConnection != connection || !name.equals(attemptName)) {
                 return;
             }
             wasOpen = state == State.OPEN;
@@ -214,12 +214,12 @@ final class ResumableSubscription implements Feed {
             dueNanos = System.nanoTime() + retryNanos;
             retryNanos = Math.min(RETRY_NANOS_MAX, 2 * retryNanos);
         }
-        subscriptionRegistry.forget(as);
-        sendClose(where, as);
+        subscriptionRegistry.unregisterName(attemptName);
+        sendClose(connection, attemptName);
         if (wasOpen) {
-            told.interrupted();
+            serialListener.interrupted();
         }
-        subscriptionRegistry.later(this);
+        subscriptionRegistry.reopenAfterBackoff(this);
     }
 
     synchronized boolean isDue(long now) {
@@ -231,7 +231,7 @@ final class ResumableSubscription implements Feed {
         return state == State.WAITING && !openedBefore && firstDeadline - now <= 0;
     }
 
-    /** The connection is lost. */
+    /** Handles the loss of the connection. */
     void interrupted() {
         boolean wasOpen;
         synchronized (this) {
@@ -240,23 +240,23 @@ final class ResumableSubscription implements Feed {
             }
             wasOpen = state == State.OPEN;
             state = State.WAITING;
-            on = null;
+            currentConnection = null;
         }
         if (wasOpen) {
-            told.interrupted();
+            serialListener.interrupted();
         }
     }
 
     void event(WireEvent event) {
-        WebSocketClientConnection where;
+        WebSocketClientConnection connection;
         boolean isNew;
         boolean isEnd = event.type().equals("end");
         synchronized (this) {
-            where = on;
-            if (state != State.OPEN || where == null || !name.equals(event.subscription())) {
+            connection = currentConnection;
+            if (state != State.OPEN || connection == null || !name.equals(event.subscription())) {
                 return;
             }
-            isNew = position.passed(event);
+            isNew = position.accept(event);
             retryNanos = isEnd ? retryNanos : RETRY_NANOS_MIN;
         }
         if (!isNew) {
@@ -264,14 +264,14 @@ final class ResumableSubscription implements Feed {
             return;
         }
         if (!isEnd) {
-            told.event(event);
+            serialListener.event(event);
             return;
         }
         SynapClientException reason = SynapClientException.ofServer(
                 event.get("code").text(), event.get("error").text());
         if (isTransient(reason)) {
             warnOfLimit(reason);
-            reopen(where, event.subscription());
+            reopen(connection, event.subscription());
         } else {
             end(Optional.of(reason));
         }
@@ -299,16 +299,16 @@ final class ResumableSubscription implements Feed {
 
     /** Sends credit to the server, one message at a time. */
     private void sendCredit() {
-        WebSocketClientConnection where;
-        String as;
+        WebSocketClientConnection connection;
+        String attemptName;
         Arguments arguments;
         synchronized (this) {
-            where = on;
-            if (state != State.OPEN || where == null || sendingCredit || (unsentCredit == 0 && !revoking)) {
+            connection = currentConnection;
+            if (state != State.OPEN || connection == null || sendingCredit || (unsentCredit == 0 && !revoking)) {
                 return;
             }
-            as = name;
-            arguments = Arguments.none().text("subscription", as).integer("credit", unsentCredit);
+            attemptName = name;
+            arguments = Arguments.none().text("subscription", attemptName).integer("credit", unsentCredit);
             if (revoking) {
                 arguments.flag("replace", true);
             }
@@ -316,41 +316,41 @@ final class ResumableSubscription implements Feed {
             unsentCredit = 0;
             sendingCredit = true;
         }
-        tell(where, CREDIT, arguments, RETRY_NANOS_MIN, failure -> credited(where, as, failure));
+        sendWithRetry(connection, CREDIT, arguments, RETRY_NANOS_MIN, failure -> onCreditResponse(connection, attemptName, failure));
     }
 
-    /** Sends a command about the subscription, and again while the server refuses it for the moment, as a rate limit does. */
-    private void tell(
-            WebSocketClientConnection where,
-            Command asked,
+    /** Sends a credit or close command, and retries it with backoff on transient refusals such as rate limiting. */
+    private void sendWithRetry(
+            WebSocketClientConnection connection,
+            Command controlCommand,
             Arguments arguments,
             long pauseNanos,
             Consumer<@Nullable Throwable> done) {
-        Call<Value> call = call(asked, arguments);
-        var _ = call.whenComplete((answer, failure) -> {
-            if (failure instanceof SynapClientException known
-                    && known.kind() == ErrorCode.Kind.UNAVAILABLE
-                    && !known.is(ClientFault.CLIENT_CLOSED)
-                    && callSender.connection() == where) {
-                long longer = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
-                subscriptionRegistry.repeat(pauseNanos, () -> tell(where, asked, arguments, longer, done));
+        Call<Value> call = call(controlCommand, arguments);
+        var _ = call.whenComplete((response, failure) -> {
+            if (failure instanceof SynapClientException clientError
+                    && clientError.kind() == ErrorCode.Kind.UNAVAILABLE
+                    && !clientError.is(ClientFault.CLIENT_CLOSED)
+                    && callSender.connection() == connection) {
+                long nextPauseNanos = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
+                subscriptionRegistry.scheduleRetry(pauseNanos, () -> sendWithRetry(connection, controlCommand, arguments, nextPauseNanos, done));
             } else {
                 done.accept(failure);
             }
         });
-        callSender.sendOwn(new OutboundClientCall(call, where));
+        callSender.sendInternal(new OutboundClientCall(call, connection));
     }
 
-    private void credited(WebSocketClientConnection where, String as, @Nullable Throwable failure) {
+    private void onCreditResponse(WebSocketClientConnection connection, String attemptName, @Nullable Throwable failure) {
         synchronized (this) {
-            if (on != where || !name.equals(as)) {
+            if (currentConnection != connection || !name.equals(attemptName)) {
                 return;
             }
             sendingCredit = false;
         }
-        if (failure instanceof SynapClientException known && known.kind() == ErrorCode.Kind.INDETERMINATE) {
+        if (failure instanceof SynapClientException clientError && clientError.kind() == ErrorCode.Kind.INDETERMINATE) {
             // It is unknown how many events the server may send now, so the subscription is opened again.
-            reopen(where, as);
+            reopen(connection, attemptName);
         } else if (failure == null) {
             sendCredit();
         }
@@ -364,52 +364,52 @@ final class ResumableSubscription implements Feed {
 
     /** Ends the subscription, and notifies the server if it was opened there. */
     void end(Optional<SynapClientException> reason) {
-        State was = over();
-        if (was == State.OVER) {
+        State previousState = markEnded();
+        if (previousState == State.OVER) {
             return;
         }
-        told.ended(reason);
-        WebSocketClientConnection where;
-        String as;
+        serialListener.ended(reason);
+        WebSocketClientConnection connection;
+        String attemptName;
         synchronized (this) {
-            where = on;
-            as = name;
+            connection = currentConnection;
+            attemptName = name;
         }
-        if (was == State.OPEN && where != null) {
-            sendClose(where, as);
-        } else if (was != State.OPENING) {
+        if (previousState == State.OPEN && connection != null) {
+            sendClose(connection, attemptName);
+        } else if (previousState != State.OPENING) {
             closed.complete(null);
-        } else if (where != null) {
-            // So that it precedes the caller's next command. It can overtake a slow opening, whose answer therefore
-            // closes it again.
-            tell(where, CLOSE, Arguments.none().text("subscription", as), RETRY_NANOS_MIN, _ -> {});
+        } else if (connection != null) {
+            // Sends the close now, so that it precedes the caller's next command. It can overtake a slow subscribe, so
+            // the subscribe response triggers a second close.
+            sendWithRetry(connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, _ -> {});
         }
     }
 
     /** Marks it as ended; returns its previous state. */
-    private State over() {
-        State was;
-        String as;
+    private State markEnded() {
+        State previousState;
+        String attemptName;
         synchronized (this) {
-            was = state;
+            previousState = state;
             state = State.OVER;
-            as = name;
+            attemptName = name;
         }
         subscriptionRegistry.remove(this);
-        subscriptionRegistry.forget(as);
-        return was;
+        subscriptionRegistry.unregisterName(attemptName);
+        return previousState;
     }
 
-    private void sendClose(WebSocketClientConnection where, String as) {
+    private void sendClose(WebSocketClientConnection connection, String attemptName) {
         // If the server cannot be notified, the closed connection has ended the subscription there.
-        tell(where, CLOSE, Arguments.none().text("subscription", as), RETRY_NANOS_MIN, _ -> {
-            if (isOver()) {
+        sendWithRetry(connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, _ -> {
+            if (isEnded()) {
                 closed.complete(null);
             }
         });
     }
 
-    private synchronized boolean isOver() {
+    private synchronized boolean isEnded() {
         return state == State.OVER;
     }
 }

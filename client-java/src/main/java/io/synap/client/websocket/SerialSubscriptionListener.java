@@ -31,18 +31,18 @@ final class SerialSubscriptionListener {
     private final Feed.Listener listener;
 
     // Guarded by this.
-    private final ArrayDeque<Signal> words = new ArrayDeque<>();
+    private final ArrayDeque<Signal> signals = new ArrayDeque<>();
     private boolean calling;
 
     /** Confined to the thread that is calling the listener. */
-    private boolean over;
+    private boolean terminated;
 
     SerialSubscriptionListener(Feed.Listener listener) {
         this.listener = listener;
     }
 
-    int credit(int usual) {
-        return listener.credit(usual);
+    int credit(int requestedCredit) {
+        return listener.credit(requestedCredit);
     }
 
     void opened(Value description) {
@@ -61,19 +61,19 @@ final class SerialSubscriptionListener {
         submit(new Signal.Ended(reason));
     }
 
-    private void submit(Signal word) {
+    private void submit(Signal signal) {
         synchronized (this) {
             if (calling) {
-                words.add(word);
+                signals.add(signal);
                 return;
             }
             calling = true;
         }
-        Signal next = word;
+        Signal next = signal;
         while (next != null) {
             call(next);
             synchronized (this) {
-                next = words.poll();
+                next = signals.poll();
                 if (next == null) {
                     calling = false;
                 }
@@ -81,17 +81,17 @@ final class SerialSubscriptionListener {
         }
     }
 
-    private void call(Signal word) {
-        if (over) {
+    private void call(Signal signal) {
+        if (terminated) {
             return;
         }
         try {
-            switch (word) {
+            switch (signal) {
                 case Signal.Opened(var description) -> listener.opened(description);
                 case Signal.Event(var event) -> listener.event(event);
                 case Signal.Interrupted _ -> listener.interrupted();
                 case Signal.Ended(var reason) -> {
-                    over = true;
+                    terminated = true;
                     listener.ended(reason);
                 }
             }

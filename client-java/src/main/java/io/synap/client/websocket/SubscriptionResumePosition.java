@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Where a subscription resumes when it is reopened. One to a topic has a cursor for each partition. Not thread-safe.
+ * The position at which a subscription resumes when it is reopened. A topic subscription has one cursor per partition.
+ * Not thread-safe.
  */
 final class SubscriptionResumePosition {
 
@@ -18,11 +19,14 @@ final class SubscriptionResumePosition {
     private final Map<String, String> partitionCursors = new HashMap<>(0);
     private Optional<String> cursor;
 
-    /** The changes since the cursor. Only the last change of an operation has one, so a resume repeats the others. */
+    /**
+     * The number of changes received since the last cursor. Only an operation's last change has a cursor, so a resume
+     * redelivers the others.
+     */
     private long changesAfterCursor;
 
     /** The number of those changes that the server will redeliver after a resume. */
-    private long repeats;
+    private long duplicatesToSkip;
 
     SubscriptionResumePosition(Optional<String> cursor) {
         this.cursor = cursor;
@@ -32,7 +36,7 @@ final class SubscriptionResumePosition {
         if (description.get("recovered") instanceof Value.Flag(boolean recovered) && !recovered) {
             changesAfterCursor = 0;
         }
-        repeats = changesAfterCursor;
+        duplicatesToSkip = changesAfterCursor;
         if (cursor.isEmpty()) {
             cursor = description.get("cursor").textIfAny();
         }
@@ -46,13 +50,15 @@ final class SubscriptionResumePosition {
         }
     }
 
-    /** Returns false for a change that has arrived before the resume. */
-    boolean passed(WireEvent event) {
+    /**
+     * Advances the position past an event. Returns false for a duplicate that was already received before the resume.
+     */
+    boolean accept(WireEvent event) {
         if (event.cursor().isPresent()) {
             advance(event);
         } else if (event.type().equals("change")) {
-            if (repeats > 0) {
-                repeats--;
+            if (duplicatesToSkip > 0) {
+                duplicatesToSkip--;
                 return false;
             }
             changesAfterCursor++;
@@ -62,7 +68,7 @@ final class SubscriptionResumePosition {
 
     private void advance(WireEvent event) {
         changesAfterCursor = 0;
-        repeats = 0;
+        duplicatesToSkip = 0;
         String partition =
                 partitions.isEmpty() ? null : partitions.get(event.get("room").text());
         if (partition == null) {
@@ -73,9 +79,9 @@ final class SubscriptionResumePosition {
     }
 
     /** A copy of the arguments with this position, which replaces the cursors that they have. */
-    Arguments applyTo(Arguments given) {
+    Arguments applyTo(Arguments original) {
         Arguments arguments =
-                cursor.isEmpty() ? given.copy() : given.without("cursor").text("cursor", cursor.get());
+                cursor.isEmpty() ? original.copy() : original.without("cursor").text("cursor", cursor.get());
         return partitionCursors.isEmpty()
                 ? arguments
                 : arguments.without("cursors").textMap("cursors", partitionCursors);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * the connection.
  */
 final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frames.Receiver {
-    /** Is notified by the connection, on the thread that reads. */
+    /** Receives the connection's callbacks, on the reader thread. */
     interface Owner {
         /** The call was answered and is no longer in flight; it is completed next. */
         void answered(OutboundClientCall clientCall);
@@ -45,7 +45,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     }
 
     private static final System.Logger LOG = System.getLogger(WebSocketClientConnection.class.getName());
-    /** This much fits into the system's socket buffers, so a caller can write it without blocking. */
+    /** The number of bytes that fit into the socket buffers, so that a caller can write them without blocking. */
     private static final int UNANSWERED_BYTES_MAX = 16 * 1024;
 
     final InFlightClientCalls inFlight;
@@ -58,7 +58,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     private boolean isLoggedOut;
     private volatile boolean dispatching;
 
-    private volatile long heardNanos = System.nanoTime();
+    private volatile long lastReadNanos = System.nanoTime();
     /**
      * Bytes written since something was received. The writer adds, the reader resets, and a lost update does no harm.
      */
@@ -99,7 +99,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void heard() {
-        heardNanos = System.nanoTime();
+        lastReadNanos = System.nanoTime();
         unansweredBytes = 0;
     }
 
@@ -133,7 +133,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     public void answer(long id, WireValue payload) {
         OutboundClientCall clientCall = inFlight.remove(id);
         if (clientCall == null) {
-            return; // It arrived after the deadline.
+            return; // The response arrived after the call's deadline.
         }
         owner.answered(clientCall);
         try {
@@ -148,7 +148,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         }
     }
 
-    /** Whether the reading thread is passing on answers, whose calls are no longer in flight. */
+    /** Whether the reader thread is dispatching responses, whose calls are no longer in flight. */
     boolean isDispatching() {
         return dispatching;
     }
@@ -180,15 +180,15 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
             owner.repeat(clientCall);
         } else if (clientCall != null) {
             owner.answered(clientCall);
-            clientCall.call.failed(isOpen(clientCall, reason) ? undecided(reason) : reason);
+            clientCall.call.failed(isIndeterminate(clientCall, reason) ? indeterminateError(reason) : reason);
         } else if (id == 0) {
             throw new BadFrameException("the server refused a frame: " + reason.getMessage());
         }
     }
 
-    /** Whether only the repeated call was refused, so the first attempt may have been executed. */
-    private static boolean isOpen(OutboundClientCall clientCall, SynapClientException reason) {
-        return clientCall.repeated
+    /** Whether the outcome is unknown: a retry was refused, but the first attempt may have been executed. */
+    private static boolean isIndeterminate(OutboundClientCall clientCall, SynapClientException reason) {
+        return clientCall.isRetry
                 && clientCall.call.command().isOrdered()
                 && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
                         || reason.is(ErrorCode.NO_PERMISSION)
@@ -197,7 +197,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
                         || reason.is(ErrorCode.UNAUTHENTICATED));
     }
 
-    private static SynapClientException undecided(SynapClientException reason) {
+    private static SynapClientException indeterminateError(SynapClientException reason) {
         return SynapClientException.of(
                 ClientFault.CONNECTION_LOST, "the repeated call was refused: " + reason.getMessage(), reason);
     }
@@ -214,12 +214,12 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         output.message(frame.array(), frame.size());
     }
 
-    /** Sends pings and answers to pings that are due. */
+    /** Sends pending pings and pongs. */
     void sendControls() throws IOException {
-        byte[] asked = ping;
-        if (asked != null) {
+        byte[] pingPayload = ping;
+        if (pingPayload != null) {
             ping = null;
-            output.pong(asked);
+            output.pong(pingPayload);
         }
         if (pingDue) {
             pingDue = false;
@@ -239,16 +239,16 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         pingDue = true;
     }
 
-    /** Whether this much can be written without blocking, and there is no reason to combine it with more calls. */
-    boolean isQuiet(int callsMax, int bytes) {
+    /** Whether the load is low enough to write this many bytes directly, without blocking or batching. */
+    boolean canWriteDirectly(int callsMax, int bytes) {
         return inFlight.count() <= callsMax && unansweredBytes + bytes <= UNANSWERED_BYTES_MAX;
     }
 
-    /** When something was last received, by {@link System#nanoTime}. */
-    long aliveNanos() {
+    /** Returns the time of the last read, or of the last progress of a large write, by {@link System#nanoTime}. */
+    long lastActivityNanos() {
         long progress = output.progressNanos();
-        long heard = heardNanos;
-        return progress - heard > 0 ? progress : heard;
+        long lastRead = lastReadNanos;
+        return progress - lastRead > 0 ? progress : lastRead;
     }
 
     /** Closes the connection at once: threads that read or write get an error. */

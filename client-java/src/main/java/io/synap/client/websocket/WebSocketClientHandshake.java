@@ -47,11 +47,11 @@ final class WebSocketClientHandshake {
                         + key + "\r\nSec-WebSocket-Protocol: " + SUBPROTOCOL
                         + (authorization.isEmpty() ? "" : "\r\nAuthorization: " + authorization) + "\r\n\r\n";
         out.write(request.getBytes(StandardCharsets.UTF_8));
-        String head = in.head(HEAD_BYTES_MAX);
+        String head = in.readHttpHead(HEAD_BYTES_MAX);
         while (INTERIM.matcher(head).lookingAt()) {
-            head = in.head(HEAD_BYTES_MAX);
+            head = in.readHttpHead(HEAD_BYTES_MAX);
         }
-        check(head, answer(key));
+        check(head, expectedAcceptKey(key));
     }
 
     private static void check(String head, String accept) throws ProtocolException {
@@ -61,14 +61,14 @@ final class WebSocketClientHandshake {
             throw new ProtocolException("the server does not speak HTTP");
         }
         if (!status[1].equals("101")) {
-            String words = status.length > 2 ? " " + status[2] : "";
+            String reasonPhrase = status.length > 2 ? " " + status[2] : "";
             if (status[1].equals("401")) {
                 throw new LoginRefusedException();
             }
             String hint = status[1].equals("403")
                     ? "; check that http.server_names of the server has the name in the endpoint"
                     : "";
-            throw new ProtocolException("the server answered " + status[1] + words + hint);
+            throw new ProtocolException("the server answered " + status[1] + reasonPhrase + hint);
         }
         if (!header(lines, "upgrade").equalsIgnoreCase("websocket")
                 || !header(lines, "sec-websocket-accept").equals(accept)) {
@@ -96,7 +96,7 @@ final class WebSocketClientHandshake {
         return "";
     }
 
-    static String answer(String key) {
+    static String expectedAcceptKey(String key) {
         try {
             MessageDigest sha1 = MessageDigest.getInstance("SHA-1");
             return Base64.getEncoder().encodeToString(sha1.digest((key + GUID).getBytes(StandardCharsets.US_ASCII)));

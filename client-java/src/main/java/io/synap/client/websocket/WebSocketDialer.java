@@ -23,7 +23,7 @@ final class WebSocketDialer {
     // Guarded by this.
     private @Nullable Socket dialing;
     private long sinceNanos;
-    private boolean late;
+    private boolean timedOut;
     private boolean closed;
 
     WebSocketDialer(
@@ -99,31 +99,31 @@ final class WebSocketDialer {
         }
         dialing = socket;
         sinceNanos = System.nanoTime();
-        late = false;
+        timedOut = false;
     }
 
     /** From here on the attempt can no longer be cancelled; returns whether it was not cancelled before. */
     private synchronized boolean end() {
         dialing = null;
-        return !late;
+        return !timedOut;
     }
 
     /** Cancels an attempt that takes too long. */
     synchronized void failOverdue(long now) {
         if (dialing != null && now - sinceNanos > timeoutNanos) {
-            late = true;
-            abandon(dialing);
+            timedOut = true;
+            closeQuietly(dialing);
         }
     }
 
     synchronized void close() {
         closed = true;
         if (dialing != null) {
-            abandon(dialing);
+            closeQuietly(dialing);
         }
     }
 
-    private static void abandon(Socket socket) {
+    private static void closeQuietly(Socket socket) {
         try {
             socket.close();
         } catch (IOException ignored) {

@@ -43,7 +43,7 @@ final class WebSocketFrameInput {
     private int start;
     private int end;
     /** The collected parts of a message that consists of several frames. */
-    private @Nullable ByteArrayOutputStream parts;
+    private @Nullable ByteArrayOutputStream fragments;
 
     WebSocketFrameInput(InputStream in, Sink sink) {
         this.in = in;
@@ -55,7 +55,7 @@ final class WebSocketFrameInput {
      *
      * @throws ProtocolException if it is longer than this
      */
-    String head(int bytesMax) throws IOException {
+    String readHttpHead(int bytesMax) throws IOException {
         int seen = 0;
         while (true) {
             for (; start + seen + 4 <= end; seen++) {
@@ -69,7 +69,7 @@ final class WebSocketFrameInput {
             if (seen > bytesMax) {
                 throw new ProtocolException("the response to the handshake is too long");
             }
-            need(seen + 4);
+            fillAtLeast(seen + 4);
         }
     }
 
@@ -80,16 +80,16 @@ final class WebSocketFrameInput {
      */
     Closing readAll() throws IOException {
         while (true) {
-            need(2);
+            fillAtLeast(2);
             int first = buffer[start];
             int second = buffer[start + 1];
             if ((first & 0x70) != 0 || second < 0) {
                 throw new ProtocolException("the server sent an invalid frame");
             }
             int head = second == 126 ? 4 : second == 127 ? 10 : 2;
-            need(head);
-            int length = length(second);
-            need(head + length);
+            fillAtLeast(head);
+            int length = payloadLength(second);
+            fillAtLeast(head + length);
             int from = start + head;
             int to = from + length;
             boolean last = first < 0;
@@ -101,16 +101,16 @@ final class WebSocketFrameInput {
                 if (opcode == WebSocketOpcode.CLOSE) {
                     return closing(from, to);
                 }
-                control(opcode, from, to);
+                handleControlFrame(opcode, from, to);
             } else {
-                data(opcode, last, from, to);
+                handleDataFrame(opcode, last, from, to);
             }
             start = to;
-            forget();
+            resetBufferIfEmpty();
         }
     }
 
-    private int length(int second) throws ProtocolException {
+    private int payloadLength(int second) throws ProtocolException {
         if (second < 126) {
             return second;
         }
@@ -125,7 +125,7 @@ final class WebSocketFrameInput {
         return (int) length;
     }
 
-    private void control(int opcode, int from, int to) throws ProtocolException {
+    private void handleControlFrame(int opcode, int from, int to) throws ProtocolException {
         switch (opcode) {
             case WebSocketOpcode.PING -> sink.ping(Arrays.copyOfRange(buffer, from, to));
             case WebSocketOpcode.PONG -> {
@@ -135,15 +135,15 @@ final class WebSocketFrameInput {
         }
     }
 
-    private void data(int opcode, boolean last, int from, int to) throws ProtocolException {
-        ByteArrayOutputStream collected = parts;
+    private void handleDataFrame(int opcode, boolean last, int from, int to) throws ProtocolException {
+        ByteArrayOutputStream collected = fragments;
         if (opcode == WebSocketOpcode.BINARY && collected == null) {
             if (last) {
                 sink.message(buffer, from, to);
                 return;
             }
             collected = new ByteArrayOutputStream(2 * (to - from));
-            parts = collected;
+            fragments = collected;
         } else if (opcode != WebSocketOpcode.CONTINUATION || collected == null) {
             throw new ProtocolException(
                     opcode == WebSocketOpcode.TEXT
@@ -155,7 +155,7 @@ final class WebSocketFrameInput {
         }
         collected.write(buffer, from, to - from);
         if (last) {
-            parts = null;
+            fragments = null;
             byte[] whole = collected.toByteArray();
             sink.message(whole, 0, whole.length);
         }
@@ -170,7 +170,7 @@ final class WebSocketFrameInput {
     }
 
     /** Reads until this many bytes are available. */
-    private void need(int bytes) throws IOException {
+    private void fillAtLeast(int bytes) throws IOException {
         while (end - start < bytes) {
             if (start + bytes > buffer.length && start > 0) {
                 System.arraycopy(buffer, start, buffer, 0, end - start);
@@ -190,7 +190,7 @@ final class WebSocketFrameInput {
     }
 
     /** Starts at the front of the buffer again when everything is processed, and shrinks a large buffer. */
-    private void forget() {
+    private void resetBufferIfEmpty() {
         if (start == end) {
             start = 0;
             end = 0;

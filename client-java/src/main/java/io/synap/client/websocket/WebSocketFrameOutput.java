@@ -13,7 +13,7 @@ final class WebSocketFrameOutput {
     /** The maximum size of a frame's head. */
     static final int HEAD_BYTES_MAX = 14;
     /** The number of bytes written at a time, so that a large frame on a slow connection shows progress. */
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int WRITE_CHUNK_BYTES = 64 * 1024;
 
     private static final int MASKS_BYTES = 1024;
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -88,11 +88,11 @@ final class WebSocketFrameOutput {
         }
         bytes[at] = (byte) (0x80 | opcode);
         mask(bytes, HEAD_BYTES_MAX, end, mask);
-        int first = Math.min(end - at, PIECE_BYTES);
+        int first = Math.min(end - at, WRITE_CHUNK_BYTES);
         out.write(bytes, at, first);
-        for (int next = at + first; next < end; next += PIECE_BYTES) {
+        for (int next = at + first; next < end; next += WRITE_CHUNK_BYTES) {
             progressNanos = System.nanoTime();
-            out.write(bytes, next, Math.min(end - next, PIECE_BYTES));
+            out.write(bytes, next, Math.min(end - next, WRITE_CHUNK_BYTES));
         }
     }
 

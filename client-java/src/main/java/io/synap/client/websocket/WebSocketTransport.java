@@ -25,10 +25,10 @@ import java.util.function.LongSupplier;
 public final class WebSocketTransport implements Transport, WebSocketClientConnection.Owner {
     private static final System.Logger LOG = System.getLogger(WebSocketTransport.class.getName());
     private static final long SWEEP_MILLIS = 20;
-    private static final long LEAVE_MILLIS_MAX = 500;
+    private static final long JOIN_MILLIS_MAX = 500;
     private static final int NORMAL_CLOSURE = 1000;
 
-    /** The close code of a member that is cut off from its cluster. */
+    /** The close code of a cluster member that has no leader. */
     private static final int NO_LEADER = 4503;
 
     private final WebSocketOptions options;
@@ -39,7 +39,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private final ClientSubscriptionRegistry subscriptionRegistry;
     private final ClientTransportThread link = new ClientTransportThread(this::keepConnected, "synap-client-link");
     private final ClientTransportThread sender;
-    private final ClientTransportThread timer = new ClientTransportThread(this::watch, "synap-client-timer");
+    private final ClientTransportThread timer = new ClientTransportThread(this::runTimer, "synap-client-timer");
 
     /** Confined to the timer. */
     private long pingedNanos;
@@ -65,7 +65,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         this(options, feedDeadline, observers, System::nanoTime);
     }
 
-    /** With the clock of the timer, which decides when deadlines and timeouts expire. */
+    /** Creates a transport with a custom clock for deadlines and timeouts. */
     WebSocketTransport(
             WebSocketOptions options, Duration feedDeadline, List<CallObserver> observers, LongSupplier timerNanos) {
         this.timerNanos = timerNanos;
@@ -120,7 +120,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         int endpoint = 0;
         while (!isClosed()) {
             long began = System.nanoTime();
-            if (servedAt(options.endpoints().get(endpoint % count))
+            if (serveCatchingErrors(options.endpoints().get(endpoint % count))
                     && System.nanoTime() - began > options.backoffMax().toNanos()) {
                 // The connection was stable, so try the same endpoint again at once.
                 backoff.reset();
@@ -132,7 +132,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     }
 
     /** Serves one connection. After any exception, for example from an observer, the link continues. */
-    private boolean servedAt(URI endpoint) {
+    private boolean serveCatchingErrors(URI endpoint) {
         try {
             return serve(endpoint);
         } catch (RuntimeException | Error e) {
@@ -141,18 +141,21 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         }
     }
 
-    /** Connects, and serves the connection until it ends; false if it could not be opened, or another server is better. */
+    /**
+     * Connects and reads until the connection ends. Returns false if connecting failed, or the server is read-only or
+     * has no leader.
+     */
     private boolean serve(URI endpoint) {
         WebSocketClientConnection connection;
         try {
             connection = dialer.dial(endpoint);
         } catch (IOException | RuntimeException e) {
-            String what = "cannot connect to " + endpoint + ": " + sentence(e);
-            logLost(what);
-            callSender.setDisconnectReason(what);
+            String message = "cannot connect to " + endpoint + ": " + messageOf(e);
+            logLost(message);
+            callSender.setDisconnectReason(message);
             if (e instanceof LoginRefusedException) {
                 callSender.failUnsent(
-                        SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), sentence(e)));
+                        SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), messageOf(e)));
             }
             return false;
         }
@@ -163,20 +166,20 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         try {
             observers.forEach(each -> each.connected(endpoint));
             subscriptionRegistry.connected(connection);
-            if (begin(connection)) {
+            if (activate(connection)) {
                 WebSocketFrameInput.Closing closing = connection.readAll();
                 code = closing.code();
                 reason = ("closed by the server: " + code + " " + closing.reason()).strip();
                 callSender.sendCloseFrame(connection, NORMAL_CLOSURE);
             }
         } catch (IOException e) {
-            reason = sentence(e);
+            reason = messageOf(e);
         } catch (RuntimeException | Error e) {
             LOG.log(
                     System.Logger.Level.ERROR,
                     "the connection to " + endpoint + " is closed after an error",
                     e);
-            reason = sentence(e);
+            reason = messageOf(e);
         } finally {
             if (connection.refusesWrites()) {
                 LOG.log(System.Logger.Level.DEBUG, "{0} takes no writes, so the next endpoint is tried", endpoint);
@@ -184,21 +187,21 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
                 logLost("connection to " + endpoint + " lost: " + reason);
             }
             subscriptionRegistry.interrupted();
-            callSender.lost(connection, code, endpoint + ": " + reason);
+            callSender.onConnectionLost(connection, code, endpoint + ": " + reason);
             observers.forEach(each -> each.disconnected(endpoint));
         }
         return !connection.refusesWrites() && code != NO_LEADER;
     }
 
     /** Logs one warning. Further failures until the next connection are logged at debug level. */
-    private void logLost(String what) {
+    private void logLost(String message) {
         boolean first = !lossLogged && !isClosed();
         lossLogged |= first;
-        LOG.log(first ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG, "{0}; the client keeps trying", what);
+        LOG.log(first ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG, "{0}; the client keeps trying", message);
     }
 
-    /** False if the client was closed meanwhile. */
-    private synchronized boolean begin(WebSocketClientConnection connection) {
+    /** Starts sending on the connection. Returns false if the client was closed in the meantime. */
+    private synchronized boolean activate(WebSocketClientConnection connection) {
         if (closed) {
             return false;
         }
@@ -206,7 +209,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         return true;
     }
 
-    private static String sentence(Throwable failure) {
+    private static String messageOf(Throwable failure) {
         String message = failure.getMessage();
         return message == null ? failure.getClass().getSimpleName() : message;
     }
@@ -224,12 +227,12 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
 
     @Override
     public void repeat(OutboundClientCall clientCall) {
-        callSender.repeat(clientCall);
+        callSender.retry(clientCall);
     }
 
     @Override
     public void answered(OutboundClientCall clientCall) {
-        callSender.answered(clientCall);
+        callSender.onResponse(clientCall);
     }
 
     @Override
@@ -253,7 +256,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     }
 
     /** The loop of the timer. */
-    private void watch() {
+    private void runTimer() {
         while (!isClosed()) {
             try {
                 failOverdue(timerNanos.getAsLong());
@@ -272,7 +275,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         if (open == null) {
             return;
         }
-        long alive = open.aliveNanos();
+        long alive = open.lastActivityNanos();
         if (now - alive > options.silenceMax().toNanos()) {
             LOG.log(System.Logger.Level.DEBUG, "the server does not respond");
             open.abort();
@@ -293,7 +296,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         }
         callSender.refuseCalls();
         if (ClientTransportThread.isCurrent()) {
-            // The answers arrive on this thread, so another one must wait for them.
+            // Responses arrive on this thread, so another thread must wait for them.
             OwnThreads.BACKGROUND.execute(this::finish);
         } else {
             finish();
@@ -312,11 +315,11 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         callSender.close();
         if (open != null) {
             // The server closes the connection now, which ends the link.
-            link.awaitEnd(LEAVE_MILLIS_MAX);
+            link.awaitEnd(JOIN_MILLIS_MAX);
             open.abort();
         }
-        link.awaitEnd(LEAVE_MILLIS_MAX);
-        sender.awaitEnd(LEAVE_MILLIS_MAX);
-        timer.awaitEnd(LEAVE_MILLIS_MAX);
+        link.awaitEnd(JOIN_MILLIS_MAX);
+        sender.awaitEnd(JOIN_MILLIS_MAX);
+        timer.awaitEnd(JOIN_MILLIS_MAX);
     }
 }

@@ -135,11 +135,11 @@ public final class Arguments {
 
     /** The argument with this name; {@link Value#nothing} if there is none. */
     public Value get(String name) {
-        WireWriter answer = new WireWriter(out.size() + 32);
+        WireWriter envelope = new WireWriter(out.size() + 32);
         byte[] members = members();
-        answer.head(ProtobufTags.ANSWER_PAYLOAD, WireWriter.fieldBytes(members.length));
-        answer.field(ProtobufTags.OBJECT, members);
-        return Frames.payload(answer.array(), answer.size()).get(name).tree();
+        envelope.head(ProtobufTags.ANSWER_PAYLOAD, WireWriter.fieldBytes(members.length));
+        envelope.field(ProtobufTags.OBJECT, members);
+        return Frames.payload(envelope.array(), envelope.size()).get(name).tree();
     }
 
     public int size() {

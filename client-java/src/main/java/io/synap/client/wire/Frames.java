@@ -39,7 +39,7 @@ public final class Frames {
         request(frame, id, command, arguments, number, traceparent, NONE);
     }
 
-    /** Encodes what must be certain before a request is answered. */
+    /** Encodes the durability requirement of a request. */
     public static byte[] durability(boolean disk, int replicas, long timeoutMillis) {
         WireWriter fields = new WireWriter(32);
         if (disk) {

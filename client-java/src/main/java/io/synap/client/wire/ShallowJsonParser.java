@@ -11,7 +11,7 @@ import java.util.Map;
  */
 final class ShallowJsonParser {
     private final String document;
-    private int at;
+    private int position;
 
     private ShallowJsonParser(String document) {
         this.document = document;
@@ -21,8 +21,8 @@ final class ShallowJsonParser {
         ShallowJsonParser text = new ShallowJsonParser(document);
         Map<String, Value> members = new LinkedHashMap<>();
         text.expect('{');
-        while (!text.ends('}', members.isEmpty())) {
-            text.space();
+        while (!text.consumeEndOrComma('}', members.isEmpty())) {
+            text.skipWhitespace();
             String name = text.string();
             text.expect(':');
             members.put(name, text.value());
@@ -34,7 +34,7 @@ final class ShallowJsonParser {
         ShallowJsonParser text = new ShallowJsonParser(document);
         List<Value> elements = new ArrayList<>();
         text.expect('[');
-        while (!text.ends(']', elements.isEmpty())) {
+        while (!text.consumeEndOrComma(']', elements.isEmpty())) {
             elements.add(text.value());
         }
         return List.copyOf(elements);
@@ -49,8 +49,8 @@ final class ShallowJsonParser {
     }
 
     private Value value() {
-        space();
-        int start = at;
+        skipWhitespace();
+        int start = position;
         char first = peek();
         if (first == '"') {
             return new Value.Text(string());
@@ -58,11 +58,11 @@ final class ShallowJsonParser {
         if (first == '{' || first == '[') {
             skipNested();
         } else {
-            while (at < document.length() && ",]} \t\r\n".indexOf(document.charAt(at)) < 0) {
-                at++;
+            while (position < document.length() && ",]} \t\r\n".indexOf(document.charAt(position)) < 0) {
+                position++;
             }
         }
-        String part = document.substring(start, at);
+        String part = document.substring(start, position);
         return part.equals("null") ? Value.nothing() : new Value.Json(part);
     }
 
@@ -76,7 +76,7 @@ final class ShallowJsonParser {
             }
             depth += each == '{' || each == '[' ? 1 : 0;
             depth -= each == '}' || each == ']' ? 1 : 0;
-            at++;
+            position++;
         } while (depth > 0);
     }
 
@@ -103,22 +103,22 @@ final class ShallowJsonParser {
     }
 
     private char hexadecimal() {
-        if (at + 4 > document.length()) {
+        if (position + 4 > document.length()) {
             throw malformed();
         }
         try {
-            int code = Integer.parseInt(document, at, at + 4, 16);
-            at += 4;
+            int code = Integer.parseInt(document, position, position + 4, 16);
+            position += 4;
             return (char) code;
         } catch (NumberFormatException e) {
             throw malformed();
         }
     }
 
-    private boolean ends(char end, boolean first) {
-        space();
+    private boolean consumeEndOrComma(char end, boolean first) {
+        skipWhitespace();
         if (peek() == end) {
-            at++;
+            position++;
             return true;
         }
         if (!first) {
@@ -127,14 +127,14 @@ final class ShallowJsonParser {
         return false;
     }
 
-    private void space() {
-        while (at < document.length() && document.charAt(at) <= ' ') {
-            at++;
+    private void skipWhitespace() {
+        while (position < document.length() && document.charAt(position) <= ' ') {
+            position++;
         }
     }
 
     private void expect(char expected) {
-        space();
+        skipWhitespace();
         if (take() != expected) {
             throw malformed();
         }
@@ -142,18 +142,18 @@ final class ShallowJsonParser {
 
     private char take() {
         char each = peek();
-        at++;
+        position++;
         return each;
     }
 
     private char peek() {
-        if (at >= document.length()) {
+        if (position >= document.length()) {
             throw malformed();
         }
-        return document.charAt(at);
+        return document.charAt(position);
     }
 
     private BadFrameException malformed() {
-        return new BadFrameException("invalid JSON at character " + at + ": " + document);
+        return new BadFrameException("invalid JSON at character " + position + ": " + document);
     }
 }

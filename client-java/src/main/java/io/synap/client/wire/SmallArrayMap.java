@@ -31,8 +31,8 @@ final class SmallArrayMap extends AbstractMap<String, Value> {
         return true;
     }
 
-    /** Ends building. */
-    SmallArrayMap built() {
+    /** Trims the arrays and returns the finished map. */
+    SmallArrayMap build() {
         names = Arrays.copyOf(names, count);
         values = Arrays.copyOf(values, count);
         return this;

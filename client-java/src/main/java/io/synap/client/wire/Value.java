@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * <p>Reading a value as the wrong type throws {@link BadFrameException}.
  */
 public sealed interface Value {
-    /** Null. */
+    /** Returns the null value. */
     static Value nothing() {
         return Null.INSTANCE;
     }

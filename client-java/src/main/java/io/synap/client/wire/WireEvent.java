@@ -32,8 +32,8 @@ public record WireEvent(String subscription, String type, Optional<String> curso
         return read("", in);
     }
 
-    private static WireEvent read(String otherwise, ProtobufReader in) {
-        String subscription = otherwise;
+    private static WireEvent read(String defaultSubscription, ProtobufReader in) {
+        String subscription = defaultSubscription;
         String type = "";
         Optional<String> cursor = Optional.empty();
         ProtobufReader all = in.copy();

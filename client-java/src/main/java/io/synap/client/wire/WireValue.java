@@ -56,19 +56,19 @@ public final class WireValue {
         ProtobufReader in = inside(ProtobufTags.OBJECT, "object");
         while (in.find(ProtobufTags.ELEMENT)) {
             ProtobufReader member = in.readMessage();
-            boolean sought = name.isEmpty();
+            boolean isMatch = name.isEmpty();
             WireValue value = NULL;
             while (member.hasMore()) {
                 int part = member.readTag();
                 if (part == ProtobufTags.NAME) {
-                    sought = member.readString().equals(name);
+                    isMatch = member.readString().equals(name);
                 } else if (part == ProtobufTags.VALUE) {
                     value = read(member);
                 } else {
                     member.skip(part);
                 }
             }
-            if (sought) {
+            if (isMatch) {
                 return value;
             }
         }
@@ -93,7 +93,7 @@ public final class WireValue {
         throw new BadFrameException("a value is not of type " + name);
     }
 
-    /** A copy that stays valid. */
+    /** Decodes the whole value into a copy that outlives the frame. */
     public Value tree() {
         return tree(new ProtobufReader(frame, from, to, Frames.POLICY));
     }
@@ -126,8 +126,8 @@ public final class WireValue {
     }
 
     static Map<String, Value> members(ProtobufReader in, int elementTag) {
-        SmallArrayMap few = new SmallArrayMap();
-        Map<String, Value> many = Map.of();
+        SmallArrayMap smallMap = new SmallArrayMap();
+        Map<String, Value> largeMap = Map.of();
         while (in.find(elementTag)) {
             ProtobufReader member = in.readMessage();
             String name = "";
@@ -140,13 +140,13 @@ public final class WireValue {
                     default -> member.skip(part);
                 }
             }
-            if (!many.isEmpty()) {
-                many.put(name, value);
-            } else if (!few.add(name, value)) {
-                many = new LinkedHashMap<>(few);
-                many.put(name, value);
+            if (!largeMap.isEmpty()) {
+                largeMap.put(name, value);
+            } else if (!smallMap.add(name, value)) {
+                largeMap = new LinkedHashMap<>(smallMap);
+                largeMap.put(name, value);
             }
         }
-        return many.isEmpty() ? few.built() : many;
+        return largeMap.isEmpty() ? smallMap.build() : largeMap;
     }
 }

@@ -3,7 +3,7 @@ package io.synap.client.work;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/** Growing pauses with jitter for repeated attempts. Thread-safe. */
+/** Exponential backoff with jitter. Thread-safe. */
 public final class Backoff {
     private static final int DOUBLINGS_MAX = 30;
 
@@ -20,9 +20,9 @@ public final class Backoff {
 
     /** The next pause: a random time between half and all of the current maximum, which doubles. */
     public synchronized Duration next() {
-        long most = Math.min(maxMillis, minMillis << Math.min(failures, DOUBLINGS_MAX));
+        long ceilingMillis = Math.min(maxMillis, minMillis << Math.min(failures, DOUBLINGS_MAX));
         failures = Math.min(failures + 1, DOUBLINGS_MAX);
-        return Duration.ofMillis(most / 2 + random.nextLong(most - most / 2 + 1));
+        return Duration.ofMillis(ceilingMillis / 2 + random.nextLong(ceilingMillis - ceilingMillis / 2 + 1));
     }
 
     public synchronized void reset() {

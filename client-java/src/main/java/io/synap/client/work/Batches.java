@@ -17,38 +17,38 @@ import java.util.function.Function;
  */
 public final class Batches<T> {
     private final int itemsMax;
-    private final int underWayMax;
+    private final int inFlightMax;
     private final Executor executor;
     private final Function<List<T>, CompletionStage<?>> send;
 
     // Guarded by this.
-    private final ArrayDeque<T> gathered = new ArrayDeque<>();
-    private final List<CompletableFuture<Void>> awaited = new ArrayList<>();
-    private int underWay;
+    private final ArrayDeque<T> pending = new ArrayDeque<>();
+    private final List<CompletableFuture<Void>> idleWaiters = new ArrayList<>();
+    private int inFlight;
 
     /**
      * @param itemsMax the maximum number of items in a batch
-     * @param underWayMax the maximum number of unanswered batches
-     * @param executor sends the next batch when an answer arrives
+     * @param inFlightMax the maximum number of in-flight batches
+     * @param executor sends the next batch when a response arrives
      * @param send must handle failures itself; the next batch is sent in any case
      */
-    public Batches(int itemsMax, int underWayMax, Executor executor, Function<List<T>, CompletionStage<?>> send) {
+    public Batches(int itemsMax, int inFlightMax, Executor executor, Function<List<T>, CompletionStage<?>> send) {
         this.itemsMax = itemsMax;
-        this.underWayMax = underWayMax;
+        this.inFlightMax = inFlightMax;
         this.executor = executor;
         this.send = send;
     }
 
     public void add(T item) {
         synchronized (this) {
-            gathered.add(item);
+            pending.add(item);
         }
         sendAll();
     }
 
     public void addAll(List<T> items) {
         synchronized (this) {
-            gathered.addAll(items);
+            pending.addAll(items);
         }
         sendAll();
     }
@@ -57,8 +57,8 @@ public final class Batches<T> {
     public CompletionStage<Void> idle() {
         CompletableFuture<Void> idle = new CompletableFuture<>();
         synchronized (this) {
-            if (underWay > 0 || !gathered.isEmpty()) {
-                awaited.add(idle);
+            if (inFlight > 0 || !pending.isEmpty()) {
+                idleWaiters.add(idle);
                 return idle;
             }
         }
@@ -75,45 +75,45 @@ public final class Batches<T> {
     }
 
     private synchronized List<T> next() {
-        if (underWay == underWayMax || gathered.isEmpty()) {
+        if (inFlight == inFlightMax || pending.isEmpty()) {
             return List.of();
         }
-        underWay++;
-        int count = Math.min(itemsMax, gathered.size());
+        inFlight++;
+        int count = Math.min(itemsMax, pending.size());
         if (count == 1) {
-            return List.of(gathered.remove());
+            return List.of(pending.remove());
         }
         List<T> batch = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            batch.add(gathered.remove());
+            batch.add(pending.remove());
         }
         return batch;
     }
 
     private void send(List<T> batch) {
-        CompletionStage<?> answer;
+        CompletionStage<?> response;
         try {
-            answer = send.apply(batch);
+            response = send.apply(batch);
         } catch (RuntimeException e) {
-            answer = CompletableFuture.failedStage(e);
+            response = CompletableFuture.failedStage(e);
         }
-        var _ = answer.whenComplete((result, failure) -> {
+        var _ = response.whenComplete((result, failure) -> {
             try {
-                // Not on the transport's thread, which must not block while sending.
-                executor.execute(this::answered);
+                // Leaves the transport's thread, because sending the next batch can block.
+                executor.execute(this::onBatchCompleted);
             } catch (RejectedExecutionException e) {
-                answered();
+                onBatchCompleted();
             }
         });
     }
 
-    private void answered() {
+    private void onBatchCompleted() {
         List<CompletableFuture<Void>> complete = List.of();
         synchronized (this) {
-            underWay--;
-            if (underWay == 0 && gathered.isEmpty()) {
-                complete = List.copyOf(awaited);
-                awaited.clear();
+            inFlight--;
+            if (inFlight == 0 && pending.isEmpty()) {
+                complete = List.copyOf(idleWaiters);
+                idleWaiters.clear();
             }
         }
         complete.forEach(each -> each.complete(null));

@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Wraps a listener: its exceptions are logged and do not affect the worker. Thread-safe if the listener is. */
 public final class GuardedListener implements WorkerListener {
-    private static final String WHO = "a worker's listener";
+    private static final String CALLBACK_NAME = "a worker's listener";
 
     private final WorkerListener listener;
 
@@ -19,16 +19,16 @@ public final class GuardedListener implements WorkerListener {
 
     @Override
     public void handlerFailed(List<?> items, Throwable reason) {
-        var _ = Guard.run(WHO, () -> listener.handlerFailed(items, reason));
+        var _ = Guard.run(CALLBACK_NAME, () -> listener.handlerFailed(items, reason));
     }
 
     @Override
     public void notSettled(Object item, Throwable reason) {
-        var _ = Guard.run(WHO, () -> listener.notSettled(item, reason));
+        var _ = Guard.run(CALLBACK_NAME, () -> listener.notSettled(item, reason));
     }
 
     @Override
     public void sourceLost(Throwable reason) {
-        var _ = Guard.run(WHO, () -> listener.sourceLost(reason));
+        var _ = Guard.run(CALLBACK_NAME, () -> listener.sourceLost(reason));
     }
 }

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** A handler whose calls an observer is notified of. Thread-safe if the handler is. */
+/** Wraps a handler and reports its invocations to an observer. Thread-safe if the handler is. */
 public final class ObservedHandler<T> implements Handler<T> {
     private final CallObserver observer;
     private final String source;

@@ -6,12 +6,12 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs a task at regular intervals on a virtual thread until it is closed. Thread-safe. */
 public final class Rhythm implements AutoCloseable {
-    private final long everyNanos;
+    private final long intervalNanos;
     private final Runnable task;
     private boolean closed;
 
     private Rhythm(Duration every, Runnable task) {
-        this.everyNanos = every.toNanos();
+        this.intervalNanos = every.toNanos();
         this.task = task;
     }
 
@@ -27,7 +27,7 @@ public final class Rhythm implements AutoCloseable {
 
     private void run() {
         try {
-            while (awaitBeat()) {
+            while (awaitNextRun()) {
                 var _ = Guard.run("a regular task", task::run);
             }
         } catch (InterruptedException e) {
@@ -35,12 +35,12 @@ public final class Rhythm implements AutoCloseable {
         }
     }
 
-    private synchronized boolean awaitBeat() throws InterruptedException {
-        long end = System.nanoTime() + everyNanos;
-        long left = everyNanos;
-        while (!closed && left > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, left);
-            left = end - System.nanoTime();
+    private synchronized boolean awaitNextRun() throws InterruptedException {
+        long end = System.nanoTime() + intervalNanos;
+        long remainingNanos = intervalNanos;
+        while (!closed && remainingNanos > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+            remainingNanos = end - System.nanoTime();
         }
         return !closed;
     }

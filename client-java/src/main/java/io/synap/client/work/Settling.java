@@ -8,16 +8,16 @@ import java.util.concurrent.CompletionStage;
  * nor throw.
  */
 public interface Settling<T> {
-    /** The handler succeeded. */
+    /** Acknowledges items whose handler succeeded. */
     void succeeded(List<T> items);
 
-    /** The handler failed. */
+    /** Nacks or rejects items whose handler failed. */
     void failed(List<T> items, Throwable reason);
 
-    /** No handler received the items, or none will complete them. */
+    /** Releases items that no handler has received or will complete. */
     void unused(List<T> items);
 
-    /** The items are still being processed or wait for a handler; called at regular intervals. */
+    /** Extends the leases of items that are being processed or wait for a handler. Called periodically. */
     void keep(List<T> items);
 
     /** Completes when all earlier calls are answered, successfully or not; never fails. */

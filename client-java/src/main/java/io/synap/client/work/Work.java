@@ -37,7 +37,7 @@ public final class Work<T> implements Worker {
     private static final Duration PAUSE_MIN = Duration.ofMillis(100);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
     /** After this time a slot lets other tasks of the executor run. */
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private enum State {
         RUNNING,
@@ -52,23 +52,23 @@ public final class Work<T> implements Worker {
     private final WorkOptions options;
     private final PatientExecutor executor;
     private final WorkerListener listener;
-    private final Backoff pauses = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
+    private final Backoff backoff = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     // Guarded by this.
     private final ArrayDeque<T> waiting = new ArrayDeque<>();
     private final List<WorkerConcurrencySlot<T>> slots = new ArrayList<>();
-    private final ArrayDeque<WorkerConcurrencySlot<T>> resting = new ArrayDeque<>();
+    private final ArrayDeque<WorkerConcurrencySlot<T>> idleSlots = new ArrayDeque<>();
     private State state = State.RUNNING;
     private @Nullable Intake intake;
-    private @Nullable Rhythm beats;
-    private boolean gathering;
+    private @Nullable Rhythm heartbeat;
+    private boolean isFillingBatch;
     private int running;
     private long handled;
     private long failed;
     private long unused;
-    /** The reason if it stopped because of an error; null if it was closed. */
-    private @Nullable Throwable refusal;
+    /** The error that stopped the worker; null if it was closed normally. */
+    private @Nullable Throwable fatalError;
 
     private Work(
             Flow.Publisher<T> source,
@@ -86,7 +86,7 @@ public final class Work<T> implements Worker {
         for (int i = 0; i < options.concurrency(); i++) {
             WorkerConcurrencySlot<T> slot = new WorkerConcurrencySlot<>();
             slots.add(slot);
-            resting.add(slot);
+            idleSlots.add(slot);
         }
     }
 
@@ -105,14 +105,14 @@ public final class Work<T> implements Worker {
             WorkerListener listener) {
         Work<T> work = new Work<>(source, handler, settling, options, executor, listener);
         if (!options.beat().isZero()) {
-            work.beat();
+            work.startHeartbeat();
         }
         work.subscribe();
         return work;
     }
 
-    private synchronized void beat() {
-        beats = Rhythm.every(options.beat(), "synap-worker-beat", this::keep);
+    private synchronized void startHeartbeat() {
+        heartbeat = Rhythm.every(options.beat(), "synap-worker-beat", this::extendLeases);
     }
 
     @Override
@@ -141,32 +141,32 @@ public final class Work<T> implements Worker {
         try {
             source.subscribe(next);
         } catch (RuntimeException e) {
-            next.over(e);
+            next.terminate(e);
         }
     }
 
-    private void lost(Throwable reason) {
+    private void onSourceLost(Throwable reason) {
         listener.sourceLost(reason);
         if (reason instanceof InvalidRequestException
-                || (reason instanceof SynapClientException known && known.is(ClientFault.CLIENT_CLOSED))) {
+                || (reason instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED))) {
             synchronized (this) {
-                refusal = refusal == null ? reason : refusal;
+                fatalError = fatalError == null ? reason : fatalError;
             }
             beginClosing();
             return;
         }
         Executor later =
-                CompletableFuture.delayedExecutor(pauses.next().toMillis(), TimeUnit.MILLISECONDS, this::onExecutor);
+                CompletableFuture.delayedExecutor(backoff.next().toMillis(), TimeUnit.MILLISECONDS, this::onExecutor);
         later.execute(this::subscribe);
     }
 
     private void onExecutor(Runnable task) {
-        executor.execute(task, this::givenUp);
+        executor.execute(task, this::onExecutorRejected);
     }
 
-    private void givenUp(RejectedExecutionException closed) {
+    private void onExecutorRejected(RejectedExecutionException closed) {
         synchronized (this) {
-            refusal = closed;
+            fatalError = closed;
         }
         listener.sourceLost(closed);
         stop();
@@ -179,7 +179,7 @@ public final class Work<T> implements Worker {
             if (!hasWork()) {
                 return;
             }
-            slot = resting.poll();
+            slot = idleSlots.poll();
         }
         if (slot != null) {
             onExecutor(() -> run(slot));
@@ -193,7 +193,7 @@ public final class Work<T> implements Worker {
             CompletionStage<?> result = handle(slot);
             if (Handler.Done.is(result)) {
                 finish(slot, null);
-                if (System.nanoTime() - began > TURN_NANOS) {
+                if (System.nanoTime() - began > TIME_SLICE_NANOS) {
                     onExecutor(() -> run(slot));
                     return;
                 }
@@ -209,16 +209,16 @@ public final class Work<T> implements Worker {
 
     /** Whether there are items for a slot: while a batch is gathered, only a full one. Called under the lock. */
     private boolean hasWork() {
-        return state == State.RUNNING && !waiting.isEmpty() && (!gathering || waiting.size() >= options.batchMax());
+        return state == State.RUNNING && !waiting.isEmpty() && (!isFillingBatch || waiting.size() >= options.batchMax());
     }
 
     /** Assigns items to the slot; false if there are none and it becomes idle. */
     private synchronized boolean take(WorkerConcurrencySlot<T> slot) {
-        if (!waiting.isEmpty() && waiting.size() < options.batchMax() && !gathering) {
-            gather();
+        if (!waiting.isEmpty() && waiting.size() < options.batchMax() && !isFillingBatch) {
+            awaitFullBatch();
         }
         if (!hasWork()) {
-            resting.add(slot);
+            idleSlots.add(slot);
             return false;
         }
         int count = Math.min(waiting.size(), options.batchMax());
@@ -234,19 +234,19 @@ public final class Work<T> implements Worker {
     }
 
     /** Waits a limited time for the batch to become full. */
-    private synchronized void gather() {
-        long left = options.batchWait().toNanos();
-        long end = System.nanoTime() + left;
-        gathering = true;
+    private synchronized void awaitFullBatch() {
+        long remainingNanos = options.batchWait().toNanos();
+        long end = System.nanoTime() + remainingNanos;
+        isFillingBatch = true;
         try {
-            while (left > 0 && state == State.RUNNING && waiting.size() < options.batchMax()) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-                left = end - System.nanoTime();
+            while (remainingNanos > 0 && state == State.RUNNING && waiting.size() < options.batchMax()) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
+                remainingNanos = end - System.nanoTime();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            gathering = false;
+            isFillingBatch = false;
         }
     }
 
@@ -257,14 +257,15 @@ public final class Work<T> implements Worker {
             // After any exception the items are nacked, the listener is notified, and the slot continues.
             return CompletableFuture.failedStage(e);
         } finally {
-            left(slot);
+            detachThread(slot);
         }
     }
 
     /**
-     * The thread has left the handler, so it must no longer be interrupted; an interruption of the handler is cleared.
+     * Detaches the thread from the slot so that it is no longer interrupted, and clears an interrupt meant for the
+     * handler.
      */
-    private synchronized void left(WorkerConcurrencySlot<T> slot) {
+    private synchronized void detachThread(WorkerConcurrencySlot<T> slot) {
         slot.thread = null;
         if (slot.abandoned) {
             var _ = Thread.interrupted();
@@ -315,7 +316,7 @@ public final class Work<T> implements Worker {
         }
     }
 
-    private void keep() {
+    private void extendLeases() {
         List<T> items = new ArrayList<>();
         boolean stuck;
         synchronized (this) {
@@ -340,23 +341,23 @@ public final class Work<T> implements Worker {
     }
 
     private synchronized boolean allHandlersHang() {
-        return resting.isEmpty() && slots.stream().allMatch(this::hangs);
+        return idleSlots.isEmpty() && slots.stream().allMatch(this::hangs);
     }
 
-    /** Leaves the items that wait here, and those that were requested, to other workers. */
+    /** Releases the waiting items and revokes the outstanding demand, so that other workers get them. */
     private void releaseWaiting() {
         Intake open;
-        List<T> rest;
+        List<T> unprocessed;
         synchronized (this) {
             open = intake;
-            rest = List.copyOf(waiting);
+            unprocessed = List.copyOf(waiting);
             waiting.clear();
-            unused += rest.size();
+            unused += unprocessed.size();
         }
         if (open != null) {
             open.revokeDemand();
         }
-        giveBack(rest);
+        release(unprocessed);
     }
 
     @Override
@@ -393,7 +394,7 @@ public final class Work<T> implements Worker {
         endIfDone();
     }
 
-    private void giveBack(List<T> items) {
+    private void release(List<T> items) {
         if (!items.isEmpty()) {
             settling.unused(items);
         }
@@ -405,13 +406,13 @@ public final class Work<T> implements Worker {
                 return;
             }
         }
-        var _ = settling.settled().whenComplete((nothing, never) -> over());
+        var _ = settling.settled().whenComplete((nothing, never) -> terminate());
     }
 
     @Override
     public void stop() {
         beginClosing();
-        List<T> rest = new ArrayList<>();
+        List<T> unprocessed = new ArrayList<>();
         synchronized (this) {
             if (state == State.OVER) {
                 return;
@@ -419,22 +420,22 @@ public final class Work<T> implements Worker {
             for (WorkerConcurrencySlot<T> slot : slots) {
                 if (!slot.items.isEmpty() && !slot.abandoned) {
                     slot.abandoned = true;
-                    rest.addAll(slot.items);
+                    unprocessed.addAll(slot.items);
                 }
                 Thread thread = slot.thread;
                 if (thread != null && !thread.equals(Thread.currentThread())) {
                     thread.interrupt();
                 }
             }
-            unused += rest.size();
+            unused += unprocessed.size();
         }
-        giveBack(rest);
-        over();
+        release(unprocessed);
+        terminate();
     }
 
-    private void over() {
+    private void terminate() {
         Intake open;
-        Rhythm beating;
+        Rhythm activeHeartbeat;
         synchronized (this) {
             if (state == State.OVER) {
                 return;
@@ -442,23 +443,23 @@ public final class Work<T> implements Worker {
             state = State.OVER;
             open = intake;
             intake = null;
-            beating = beats;
-            beats = null;
+            activeHeartbeat = heartbeat;
+            heartbeat = null;
         }
         if (open != null) {
             open.cancel();
         }
-        if (beating != null) {
-            beating.close();
+        if (activeHeartbeat != null) {
+            activeHeartbeat.close();
         }
-        Throwable why;
+        Throwable cause;
         synchronized (this) {
-            why = refusal;
+            cause = fatalError;
         }
-        if (why == null) {
+        if (cause == null) {
             ended.complete(null);
         } else {
-            ended.completeExceptionally(why);
+            ended.completeExceptionally(cause);
         }
     }
 
@@ -466,20 +467,20 @@ public final class Work<T> implements Worker {
     private final class Intake implements Flow.Subscriber<T> {
         private Flow.@Nullable Subscription subscription;
         /** Items that were requested and have not arrived. */
-        private long asked;
+        private long outstandingDemand;
         /** No items may be requested, because the revocation could overtake the request. */
         private boolean revoking;
 
         @Override
         public void onSubscribe(Flow.Subscription opened) {
-            boolean wanted;
+            boolean isCurrent;
             synchronized (Work.this) {
-                wanted = intake == this && subscription == null;
-                if (wanted) {
+                isCurrent = intake == this && subscription == null;
+                if (isCurrent) {
                     subscription = opened;
                 }
             }
-            if (wanted) {
+            if (isCurrent) {
                 replenish();
             } else {
                 opened.cancel();
@@ -488,18 +489,18 @@ public final class Work<T> implements Worker {
 
         void replenish() {
             Flow.Subscription open;
-            long more;
+            long additionalDemand;
             synchronized (Work.this) {
                 open = subscription;
-                more = options.ahead() - asked - waiting.size() - running;
-                // At least half of them at a time, because each request has a cost.
-                boolean enough = more <= 0 || (more < options.ahead() / 2 && asked > 0);
+                additionalDemand = options.ahead() - outstandingDemand - waiting.size() - running;
+                // Requests at least half of the prefetch count at a time, to amortize the cost of a request.
+                boolean enough = additionalDemand <= 0 || (additionalDemand < options.ahead() / 2 && outstandingDemand > 0);
                 if (open == null || state != State.RUNNING || enough || revoking || allHandlersHang()) {
                     return;
                 }
-                asked += more;
+                outstandingDemand += additionalDemand;
             }
-            open.request(more);
+            open.request(additionalDemand);
         }
 
         void revokeDemand() {
@@ -514,7 +515,7 @@ public final class Work<T> implements Worker {
             open.revokeDemand();
             synchronized (Work.this) {
                 revoking = false;
-                asked = 0;
+                outstandingDemand = 0;
             }
             replenish();
         }
@@ -523,7 +524,7 @@ public final class Work<T> implements Worker {
         public void onNext(T item) {
             boolean late;
             synchronized (Work.this) {
-                asked = Math.max(0, asked - 1);
+                outstandingDemand = Math.max(0, outstandingDemand - 1);
                 late = state != State.RUNNING || intake != this;
                 if (late) {
                     unused++;
@@ -534,9 +535,9 @@ public final class Work<T> implements Worker {
                     }
                 }
             }
-            pauses.reset();
+            backoff.reset();
             if (late) {
-                giveBack(List.of(item));
+                release(List.of(item));
             } else {
                 wake();
             }
@@ -544,15 +545,15 @@ public final class Work<T> implements Worker {
 
         @Override
         public void onError(Throwable reason) {
-            over(reason);
+            terminate(reason);
         }
 
         @Override
         public void onComplete() {
-            over(SynapClientException.of(ClientFault.CONNECTION_LOST, "the subscription has ended", null));
+            terminate(SynapClientException.of(ClientFault.CONNECTION_LOST, "the subscription has ended", null));
         }
 
-        void over(Throwable reason) {
+        void terminate(Throwable reason) {
             synchronized (Work.this) {
                 if (intake != this) {
                     return;
@@ -562,7 +563,7 @@ public final class Work<T> implements Worker {
                     return;
                 }
             }
-            lost(reason);
+            onSourceLost(reason);
         }
 
         void cancel() {

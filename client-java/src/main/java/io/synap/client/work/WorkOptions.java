@@ -5,13 +5,14 @@ import java.time.Duration;
 /**
  * Options of a worker. Immutable.
  *
- * @param concurrency how many handlers run at the same time
+ * @param concurrency the number of concurrent handlers
  * @param batchMax the maximum number of items per handler call
  * @param batchWait how long an incomplete batch waits for more items, counted from its first item
- * @param ahead the maximum number of items that the worker holds, including those being processed
+ * @param ahead the prefetch count: the maximum number of items that the worker holds, including those being
+ *     processed
  * @param grace how long a closing worker waits for its handlers
- * @param beat how often {@link Settling#keep} is called for the items that the worker holds; zero for never
- * @param keepMax after this time in a handler an item is no longer included
+ * @param beat the heartbeat interval at which {@link Settling#keep} extends leases; zero for never
+ * @param keepMax the handler running time after which an item's lease is no longer extended
  */
 public record WorkOptions(
         int concurrency, int batchMax, Duration batchWait, int ahead, Duration grace, Duration beat, Duration keepMax) {
@@ -30,7 +31,7 @@ public record WorkOptions(
         notNegative("keepMax", keepMax);
     }
 
-    /** One item per handler call, a grace period of 30 seconds, no beat. */
+    /** Returns the defaults: one item per handler call, a grace period of 30 seconds, and no heartbeat. */
     public static WorkOptions of(int concurrency) {
         return new WorkOptions(
                 concurrency,
@@ -42,25 +43,25 @@ public record WorkOptions(
                 Duration.ofHours(1));
     }
 
-    public WorkOptions withBatches(int most, Duration wait) {
-        return new WorkOptions(concurrency, most, wait, Math.max(ahead, 2 * most), grace, beat, keepMax);
+    public WorkOptions withBatches(int max, Duration wait) {
+        return new WorkOptions(concurrency, max, wait, Math.max(ahead, 2 * max), grace, beat, keepMax);
     }
 
-    public WorkOptions withAhead(int most) {
-        return new WorkOptions(concurrency, batchMax, batchWait, most, grace, beat, keepMax);
+    public WorkOptions withAhead(int max) {
+        return new WorkOptions(concurrency, batchMax, batchWait, max, grace, beat, keepMax);
     }
 
-    public WorkOptions withGrace(Duration most) {
-        return new WorkOptions(concurrency, batchMax, batchWait, ahead, most, beat, keepMax);
+    public WorkOptions withGrace(Duration max) {
+        return new WorkOptions(concurrency, batchMax, batchWait, ahead, max, beat, keepMax);
     }
 
-    public WorkOptions withBeat(Duration every, Duration most) {
-        return new WorkOptions(concurrency, batchMax, batchWait, ahead, grace, every, most);
+    public WorkOptions withBeat(Duration interval, Duration max) {
+        return new WorkOptions(concurrency, batchMax, batchWait, ahead, grace, interval, max);
     }
 
-    private static void within(String name, int value, int most) {
-        if (value < 1 || value > most) {
-            throw new IllegalArgumentException(name + " must be 1 to " + most + ", not " + value);
+    private static void within(String name, int value, int max) {
+        if (value < 1 || value > max) {
+            throw new IllegalArgumentException(name + " must be 1 to " + max + ", not " + value);
         }
     }
 

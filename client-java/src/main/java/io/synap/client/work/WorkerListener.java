@@ -2,7 +2,9 @@ package io.synap.client.work;
 
 import java.util.List;
 
-/** Is notified of failures of a worker, which continues. Thread-safe; it must not block. Its exceptions are logged. */
+/**
+ * Receives the failures of a worker, which keeps running. Thread-safe; it must not block. Its exceptions are logged.
+ */
 public interface WorkerListener {
     /**
      * A handler failed; its items are nacked or rejected. Also called for an event that the codec cannot decode,
@@ -11,14 +13,14 @@ public interface WorkerListener {
     default void handlerFailed(List<?> items, Throwable reason) {}
 
     /**
-     * The server did not accept an ack or another answer: the lease was lost, or the server could not be reached. The
-     * item may be delivered again.
+     * Called when settling an item failed, because the lease was lost or the server was unreachable. The item may be
+     * redelivered.
      */
     default void notSettled(Object item, Throwable reason) {}
 
     /**
-     * No more items arrive. The worker tries again, unless its client is closed or the server permanently refuses the
-     * request.
+     * Called when the subscription has ended. The worker resubscribes, unless its client is closed or the server
+     * permanently refuses the request.
      */
     default void sourceLost(Throwable reason) {}
 

@@ -22,7 +22,7 @@ final class JsonCodecTest {
     }
 
     @Test
-    void valuesAreDecodedAsTheyWereEncoded() {
+    void recordsAndGenericTypesRoundTrip() {
         Person ann = new Person("Änn 🌍", 44);
         assertThat(PERSON.decode(PERSON.encode(ann))).isEqualTo(ann);
         JsonCodec<Map<String, List<Person>>> families = JsonCodec.of(new TypeReference<>() {});
@@ -31,19 +31,19 @@ final class JsonCodecTest {
     }
 
     @Test
-    void theTypeOfADecimalDoesNotDependOnItsDigits() {
+    void longDecimalDecodesAsDoubleUnlessBigDecimalIsRequested() {
         byte[] json = utf8("20.000000000000000001");
         assertThat(JsonCodec.of(Object.class).decode(json)).isEqualTo(20.0);
         assertThat(JsonCodec.of(BigDecimal.class).decode(json)).isEqualTo("20.000000000000000001");
     }
 
     @Test
-    void theTextCodecDecodesAnyBytes() {
+    void textCodecReplacesInvalidUtf8() {
         assertThat(Codec.text().decode(new byte[] {'a', -1})).isEqualTo("a\ufffd");
     }
 
     @Test
-    void unknownMembersAreIgnored() {
+    void unknownJsonPropertiesAreIgnored() {
         assertThat(PERSON.decode(utf8("{\"name\":\"Ann\",\"age\":44,\"born\":1980}")))
                 .isEqualTo(new Person("Ann", 44));
     }

@@ -26,55 +26,55 @@ final class KvArgumentsTest {
     private static final Kv<String> KV =
             new Kv<>(new Caller(TRANSPORT, Duration.ofSeconds(1), List.of()), Runnable::run, Codec.text());
 
-    static Stream<Arguments> wrong() {
+    static Stream<Arguments> rejectsInvalidArgument() {
         return Stream.of(
-                wrong("key must not be empty", () -> KV.get("")),
-                wrong("key must not be empty", () -> KV.blocking().get("")),
-                wrong("key must not be empty", () -> KV.set("", "v")),
-                wrong("key must not be empty", () -> KV.getAll(List.of("a", ""))),
-                wrong("key must not be empty", () -> KV.deleteAll(List.of(""))),
-                wrong("key must not be empty", () -> KV.setAll(Map.of("", "v"))),
-                wrong("pairs must not be empty", () -> KV.setAll(Map.of())),
-                wrong("pairs must not be empty", () -> KV.setAllIfAbsent(Map.of())),
-                wrong("from must not be empty", () -> KV.rename("", "b")),
-                wrong("to must not be empty", () -> KV.copy("a", "")),
-                wrong("ttl must be at least 1 millisecond, but is PT0S", () -> KV.set("k", "v", Duration.ZERO)),
-                wrong("ttl must be at least 1 millisecond, but is PT-1S", () -> KV.expire("k", Duration.ofSeconds(-1))),
-                wrong(
+                rejectsInvalidArgument("key must not be empty", () -> KV.get("")),
+                rejectsInvalidArgument("key must not be empty", () -> KV.blocking().get("")),
+                rejectsInvalidArgument("key must not be empty", () -> KV.set("", "v")),
+                rejectsInvalidArgument("key must not be empty", () -> KV.getAll(List.of("a", ""))),
+                rejectsInvalidArgument("key must not be empty", () -> KV.deleteAll(List.of(""))),
+                rejectsInvalidArgument("key must not be empty", () -> KV.setAll(Map.of("", "v"))),
+                rejectsInvalidArgument("pairs must not be empty", () -> KV.setAll(Map.of())),
+                rejectsInvalidArgument("pairs must not be empty", () -> KV.setAllIfAbsent(Map.of())),
+                rejectsInvalidArgument("from must not be empty", () -> KV.rename("", "b")),
+                rejectsInvalidArgument("to must not be empty", () -> KV.copy("a", "")),
+                rejectsInvalidArgument("ttl must be at least 1 millisecond, but is PT0S", () -> KV.set("k", "v", Duration.ZERO)),
+                rejectsInvalidArgument("ttl must be at least 1 millisecond, but is PT-1S", () -> KV.expire("k", Duration.ofSeconds(-1))),
+                rejectsInvalidArgument(
                         "ttl must be at least 1 millisecond, but is PT0.0009S",
                         () -> KV.getAndExpire("k", Duration.ofNanos(900_000))),
-                wrong(
+                rejectsInvalidArgument(
                         "ttl is too long: " + Duration.ofSeconds(Long.MAX_VALUE),
                         () -> SetOptions.NONE.ttl(Duration.ofSeconds(Long.MAX_VALUE))),
-                wrong(
+                rejectsInvalidArgument(
                         "deadline must be after 1970, but is 1970-01-01T00:00:00Z",
                         () -> KV.expireAt("k", Instant.EPOCH)),
-                wrong("deadline is too far in the future: " + Instant.MAX, () -> SetOptions.NONE.expireAt(Instant.MAX)),
-                wrong("version must not be negative, but is -1", () -> SetOptions.NONE.ifVersion(-1)),
-                wrong("version must be at least 1, but is 0", () -> KV.deleteIfVersion("k", 0)),
-                wrong("amount must be finite, but is NaN", () -> KV.incrementFloat("k", Double.NaN)),
-                wrong("offset must not be negative, but is -1", () -> KV.setRange("k", -1, new byte[1])),
-                wrong("prefix must not be empty", () -> ScanQuery.prefix("")),
-                wrong("glob must not be empty", () -> ScanQuery.matching("")),
-                wrong("pageKeys must be at least 1, but is 0", () -> ScanQuery.ALL.pageKeys(0)),
-                wrong("patterns must not be empty; use * for all keys", KV::watch),
-                wrong("pattern must not be empty", () -> KV.watch("a", "")),
-                wrong(
+                rejectsInvalidArgument("deadline is too far in the future: " + Instant.MAX, () -> SetOptions.NONE.expireAt(Instant.MAX)),
+                rejectsInvalidArgument("version must not be negative, but is -1", () -> SetOptions.NONE.ifVersion(-1)),
+                rejectsInvalidArgument("version must be at least 1, but is 0", () -> KV.deleteIfVersion("k", 0)),
+                rejectsInvalidArgument("amount must be finite, but is NaN", () -> KV.incrementFloat("k", Double.NaN)),
+                rejectsInvalidArgument("offset must not be negative, but is -1", () -> KV.setRange("k", -1, new byte[1])),
+                rejectsInvalidArgument("prefix must not be empty", () -> ScanQuery.prefix("")),
+                rejectsInvalidArgument("glob must not be empty", () -> ScanQuery.matching("")),
+                rejectsInvalidArgument("pageKeys must be at least 1, but is 0", () -> ScanQuery.ALL.pageKeys(0)),
+                rejectsInvalidArgument("patterns must not be empty; use * for all keys", KV::watch),
+                rejectsInvalidArgument("pattern must not be empty", () -> KV.watch("a", "")),
+                rejectsInvalidArgument(
                         "buffer must be at least 1, but is 0",
                         () -> KeyWatch.of("a").buffer(0)),
-                wrong("cursor must not be empty", () -> KeyWatch.of("a").after("")),
-                wrong(
+                rejectsInvalidArgument("cursor must not be empty", () -> KeyWatch.of("a").after("")),
+                rejectsInvalidArgument(
                         "afterVersion requires exactly one key, not [a, b]",
                         () -> KeyWatch.of("a", "b").afterVersion(1)));
     }
 
-    private static Arguments wrong(String message, ThrowingCallable call) {
+    private static Arguments rejectsInvalidArgument(String message, ThrowingCallable call) {
         return Arguments.of(message, call);
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource
-    void wrong(String message, Object call) {
+    void rejectsInvalidArgument(String message, Object call) {
         assertThatThrownBy((ThrowingCallable) call)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(message);
@@ -83,8 +83,8 @@ final class KvArgumentsTest {
 
     /** A null argument is named in the exception, and nothing is sent. */
     @Test
-    @SuppressWarnings("NullAway") // That is what is tested.
-    void nullsAreNamed() {
+    @SuppressWarnings("NullAway") // The test passes null on purpose.
+    void nullArgumentThrowsWithParameterName() {
         Map<String, ThrowingCallable> calls = Map.of(
                 "key", () -> KV.get(null),
                 "value", () -> KV.set("k", null),

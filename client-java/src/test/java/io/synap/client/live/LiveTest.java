@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Subscriptions without Flow, and publishers that request items repeatedly. */
+/** Tests the callback, iterator and stream adapters of {@link Live}, and the polling {@link PullPublisher}. */
 @Timeout(30)
 final class LiveTest {
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -65,7 +65,7 @@ final class LiveTest {
     }
 
     @Test
-    void aThreadMayWaitForItems() {
+    void blockingIteratorReturnsAllItemsUntilPublisherCloses() {
         SubmissionPublisher<Integer> publisher = new SubmissionPublisher<>(executor, 16);
         try (LiveItems<Integer> items = Live.items(publisher)) {
             assertThat(items.poll(Duration.ofMillis(1))).isEmpty();
@@ -101,7 +101,7 @@ final class LiveTest {
     }
 
     @Test
-    void aStreamIsClosedWithItsSubscription() {
+    void closingTheStreamCancelsTheSubscription() {
         try (SubmissionPublisher<Integer> publisher = new SubmissionPublisher<>(executor, 16)) {
             try (Stream<Integer> stream = Live.stream(publisher)) {
                 IntStream.range(0, 10).forEach(publisher::submit);
@@ -112,7 +112,7 @@ final class LiveTest {
     }
 
     @Test
-    void itemsArePulledWhenTheyAreRequested() {
+    void pullPublisherFetchesOnlyTheRequestedItems() {
         List<Integer> asked = Collections.synchronizedList(new ArrayList<>());
         AtomicInteger next = new AtomicInteger();
         PullPublisher<Integer> publisher = new PullPublisher<>(
@@ -137,7 +137,7 @@ final class LiveTest {
     }
 
     @Test
-    void requestsAreRepeatedWhileNoServerAnswers() {
+    void pullPublisherRetriesAfterConnectionLoss() {
         AtomicInteger asked = new AtomicInteger();
         PullPublisher<Integer> publisher = new PullPublisher<>(
                 executor,
@@ -153,7 +153,7 @@ final class LiveTest {
     }
 
     @Test
-    void lateItemsAreGivenBackAndOtherFailuresEndThePublisher() {
+    void pullPublisherReleasesLateItemsAndFailsOnNonRetryableError() {
         CompletableFuture<List<Integer>> late = new CompletableFuture<>();
         List<Integer> back = Collections.synchronizedList(new ArrayList<>());
         AtomicInteger asked = new AtomicInteger();

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class PagePublisherTest {
-    /** Pages of three numbers, from 0 to below the count; a page with an odd cursor is empty. */
+    /** Serves the numbers from 0 to count - 1 in pages of three. */
     private static final class Numbers implements PageReader<Integer> {
         final int count;
-        final List<String> asked = new ArrayList<>();
+        final List<String> requestedCursors = new ArrayList<>();
 
         Numbers(int count) {
             this.count = count;
@@ -26,7 +26,7 @@ final class PagePublisherTest {
 
         @Override
         public CompletableFuture<Page<Integer>> page(Optional<String> from) {
-            asked.add(from.orElse("first"));
+            requestedCursors.add(from.orElse("first"));
             int begin = Integer.parseInt(from.orElse("0"));
             List<Integer> items =
                     IntStream.range(begin, Math.min(begin + 3, count)).boxed().toList();
@@ -35,9 +35,9 @@ final class PagePublisherTest {
         }
     }
 
-    /** Records the calls. */
+    /** A subscriber that records the signals it receives. */
     private static final class Notes implements Flow.Subscriber<Integer> {
-        final List<String> told = new ArrayList<>();
+        final List<String> signals = new ArrayList<>();
         private Flow.@Nullable Subscription subscription;
 
         Flow.Subscription subscription() {
@@ -51,22 +51,22 @@ final class PagePublisherTest {
         @Override
         public void onSubscribe(Flow.Subscription subscribed) {
             subscription = subscribed;
-            told.add("subscribed");
+            signals.add("subscribed");
         }
 
         @Override
         public void onNext(Integer item) {
-            told.add(item.toString());
+            signals.add(item.toString());
         }
 
         @Override
         public void onError(Throwable failure) {
-            told.add("failed: " + failure.getMessage());
+            signals.add("failed: " + failure.getMessage());
         }
 
         @Override
         public void onComplete() {
-            told.add("complete");
+            signals.add("complete");
         }
     }
 
@@ -77,25 +77,25 @@ final class PagePublisherTest {
     }
 
     @Test
-    void pagesAreReadWhenTheyAreNeeded() {
+    void pagesAreFetchedLazilyOnDemand() {
         Numbers numbers = new Numbers(7);
         Notes notes = subscribed(numbers);
-        assertThat(numbers.asked).isEmpty();
+        assertThat(numbers.requestedCursors).isEmpty();
         notes.subscription().request(2);
-        assertThat(numbers.asked).containsExactly("first");
+        assertThat(numbers.requestedCursors).containsExactly("first");
         notes.subscription().request(2);
-        assertThat(numbers.asked).containsExactly("first", "3");
-        assertThat(notes.told).containsExactly("subscribed", "0", "1", "2", "3");
+        assertThat(numbers.requestedCursors).containsExactly("first", "3");
+        assertThat(notes.signals).containsExactly("subscribed", "0", "1", "2", "3");
         notes.subscription().request(Long.MAX_VALUE);
         notes.subscription().request(Long.MAX_VALUE);
-        assertThat(notes.told).containsExactly("subscribed", "0", "1", "2", "3", "4", "5", "6", "complete");
+        assertThat(notes.signals).containsExactly("subscribed", "0", "1", "2", "3", "4", "5", "6", "complete");
     }
 
     @Test
-    void anEmptyListIsComplete() {
+    void emptyResultCompletesWithoutItems() {
         Notes notes = subscribed(new Numbers(0));
         notes.subscription().request(1);
-        assertThat(notes.told).containsExactly("subscribed", "complete");
+        assertThat(notes.signals).containsExactly("subscribed", "complete");
     }
 
     @Test
@@ -106,16 +106,16 @@ final class PagePublisherTest {
         notes.subscription().cancel();
         notes.subscription().cancel();
         notes.subscription().request(5);
-        assertThat(notes.told).containsExactly("subscribed", "0");
-        assertThat(numbers.asked).containsExactly("first");
+        assertThat(notes.signals).containsExactly("subscribed", "0");
+        assertThat(numbers.requestedCursors).containsExactly("first");
     }
 
     @Test
-    void aPageThatCannotBeReadEndsIt() {
+    void failedPageFetchSignalsOnError() {
         SynapClientException lost = SynapClientException.of(ClientFault.CONNECTION_LOST);
         Notes notes = subscribed(from -> CompletableFuture.failedFuture(lost));
         notes.subscription().request(1);
-        assertThat(notes.told).containsExactly("subscribed", "failed: " + lost.getMessage());
+        assertThat(notes.signals).containsExactly("subscribed", "failed: " + lost.getMessage());
         assertThatThrownBy(() -> new PagePublisher<Integer>(Runnable::run, from -> CompletableFuture.failedFuture(lost))
                         .stream().count())
                 .isInstanceOf(SynapClientException.class)
@@ -123,37 +123,37 @@ final class PagePublisherTest {
     }
 
     @Test
-    void aReaderThatThrowsEndsIt() {
+    void throwingPageReaderSignalsOnError() {
         Notes notes = subscribed(from -> {
             throw new IllegalStateException("broken");
         });
         notes.subscription().request(1);
-        assertThat(notes.told).containsExactly("subscribed", "failed: broken");
+        assertThat(notes.signals).containsExactly("subscribed", "failed: broken");
     }
 
     @Test
     void requestingZeroItemsIsAnError() {
         Notes notes = subscribed(new Numbers(7));
         notes.subscription().request(0);
-        assertThat(notes.told).containsExactly("subscribed", "failed: request 0: must be positive");
+        assertThat(notes.signals).containsExactly("subscribed", "failed: request 0: must be positive");
     }
 
     @Test
-    void anExecutorThatRefusesEndsIt() {
+    void executorRejectionSignalsOnError() {
         Notes notes = new Notes();
         ManualStepExecutor stopped = new ManualStepExecutor();
         stopped.refuse();
         new PagePublisher<>(stopped, new Numbers(7)).subscribe(notes);
-        assertThat(notes.told).containsExactly("subscribed", "failed: the executor is shut down");
+        assertThat(notes.signals).containsExactly("subscribed", "failed: the executor is shut down");
         notes.subscription().request(1);
-        assertThat(notes.told).hasSize(2);
+        assertThat(notes.signals).hasSize(2);
     }
 
     @Test
-    void aStreamHoldsNoMoreThanAPage() {
+    void streamFetchesOnlyThePagesItConsumes() {
         Numbers numbers = new Numbers(1_000_000);
         assertThat(new PagePublisher<>(Runnable::run, numbers).stream().limit(7))
                 .containsExactly(0, 1, 2, 3, 4, 5, 6);
-        assertThat(numbers.asked).containsExactly("first", "3", "6");
+        assertThat(numbers.requestedCursors).containsExactly("first", "3", "6");
     }
 }

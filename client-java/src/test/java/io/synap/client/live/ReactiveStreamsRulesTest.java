@@ -45,7 +45,7 @@ final class ReactiveStreamsRulesTest {
         subscribe(NUMBERS);
     }
 
-    /** 1.1: no more items than requested. */
+    /** Rule 1.1: the publisher emits no more items than requested. */
     @Test
     void onlyRequestedItemsArrive() {
         subscribe();
@@ -61,7 +61,7 @@ final class ReactiveStreamsRulesTest {
         assertThat(subscriber.items).containsExactly(0, 1, 2, 3, 4);
     }
 
-    /** 1.3: one call after another, whatever the number of threads. */
+    /** Rule 1.3: signals are serialized, regardless of the number of threads. */
     @Test
     void theSubscriberIsCalledByOneThreadAtATime() {
         RecordingSubscriber<Integer> many = new RecordingSubscriber<>();
@@ -94,7 +94,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 1.5: a subscription that ends without an error is completed. */
     @Test
-    void aSubscriptionThatEndsIsCompleteWithoutBeingRequested() {
+    void onCompleteIsSignaledWithoutDemand() {
         subscribe();
         server.end(Optional.empty());
         steps.run();
@@ -116,7 +116,7 @@ final class ReactiveStreamsRulesTest {
                 .isInstanceOf(NullPointerException.class);
     }
 
-    @SuppressWarnings({"NullAway", "TypeParameterUnusedInFormals"}) // A wrong argument on purpose.
+    @SuppressWarnings({"NullAway", "TypeParameterUnusedInFormals"}) // The test passes null on purpose.
     private static Flow.Subscriber<Integer> noSubscriber() {
         return null;
     }
@@ -135,7 +135,7 @@ final class ReactiveStreamsRulesTest {
         assertThat(server.closed()).isEqualTo(1);
     }
 
-    /** 2.13, for onSubscribe. */
+    /** Rule 2.13 also applies to an exception from onSubscribe. */
     @Test
     void aSubscriberThatThrowsInOnSubscribeReceivesNothing() {
         subscriber.whenSubscribed = opened -> {
@@ -150,7 +150,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 3.2, 3.3: requests inside a call are allowed and do not cause nested calls. */
     @Test
-    void requestsInsideACallDoNotNest() {
+    void requestInsideOnNextDoesNotRecurse() {
         subscriber.whenNext = item -> subscriber.request(1);
         subscriber.whenSubscribed = opened -> opened.request(1);
         subscribe();
@@ -164,7 +164,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 3.5, 3.6, 3.7: cancelling takes effect once, and later calls have no effect. */
     @Test
-    void cancellingOnceIsEnough() {
+    void cancelIsIdempotentAndLaterRequestsAreIgnored() {
         subscribe();
         server.send(3);
         subscriber.cancel();
@@ -180,7 +180,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 2.8, 3.12: cancelling inside a call drops the waiting items at once. */
     @Test
-    void cancellingInsideACallStopsFurtherCalls() {
+    void cancelInsideOnNextDropsBufferedItems() {
         subscriber.whenNext = item -> subscriber.cancel();
         subscribe();
         server.send(3);
@@ -191,7 +191,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 3.9: requesting zero items is an error. */
     @Test
-    void requestingNothingFails() {
+    void requestOfZeroItemsSignalsOnError() {
         subscribe();
         server.send(1);
         subscriber.request(0);
@@ -205,7 +205,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 3.13: a cancelled subscription does not keep a reference to its subscriber. */
     @Test
-    void aCancelledSubscriptionForgetsItsSubscriber() {
+    void subscriberCanBeGarbageCollectedAfterCancel() {
         List<Flow.Subscription> held = new ArrayList<>();
         WeakReference<Object> forgotten = cancelled(held);
         await().until(() -> {
@@ -299,7 +299,7 @@ final class ReactiveStreamsRulesTest {
      * buffer.
      */
     @Test
-    void lostConnectionsDoNotAddToWhatWaits() {
+    void reconnectsDoNotGrantCreditBeyondTheBufferSize() {
         subscribe();
         int sent = 0;
         for (int i = 0; i < 20; i++) {
@@ -317,7 +317,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void creditIsNotSentToALostServer() {
+    void creditIsWithheldUntilReconnect() {
         subscribe();
         server.send(100);
         server.interrupt();
@@ -329,7 +329,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void itemsThatOthersReceiveAreDroppedWhenTheConnectionIsLost() {
+    void bufferedItemsAreDroppedOnDisconnectIfTheReaderOptsIn() {
         subscribe(new ItemReader<>() {
             @Override
             public Optional<Integer> item(WireEvent event) {
@@ -379,7 +379,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void eventsAboutTheSubscriptionUseNoCredit() {
+    void controlEventsUseNoCredit() {
         subscribe(event -> Optional.of(-1));
         for (int i = 0; i < 100; i++) {
             server.send(FakeFeed.event("gap", i));

@@ -145,7 +145,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void anObserverThatFailsDoesNotAffectTheHandler() throws Exception {
+    void throwingObserverDoesNotAffectTheHandler() throws Exception {
         CallObserver faulty = new CallObserver() {
             @Override
             public Ending began(Command command) {

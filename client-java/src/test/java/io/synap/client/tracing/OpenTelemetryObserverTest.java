@@ -52,7 +52,7 @@ final class OpenTelemetryObserverTest {
     }
 
     @Test
-    void failuresHaveAReason() {
+    void failedCallSpanHasErrorStatusAndErrorType() {
         transport.failing("queue.publish", SynapClientException.ofServer("QUEUE_NOT_FOUND", "no such queue"));
         var _ = client.command("queue.publish", Arguments.none());
         List<SpanData> finished = spans.getFinishedSpanItems();

@@ -11,9 +11,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class ObservedTransportTest {
-    private static final CallObserver NOBODY = command -> failure -> {};
+    private static final CallObserver NO_OP_OBSERVER = command -> failure -> {};
 
-    private static final Feed.Listener DEAF = new Feed.Listener() {
+    private static final Feed.Listener NO_OP_LISTENER = new Feed.Listener() {
         @Override
         public void event(WireEvent event) {}
 
@@ -31,8 +31,8 @@ final class ObservedTransportTest {
     @Test
     void allMethodsOfAListenerAreForwarded() throws NoSuchMethodException {
         StubTransport transport = new StubTransport();
-        var _ = ObservedTransport.around(transport, List.of(NOBODY))
-                .open(new Feed.Request(Command.once("kv.watch"), Arguments.none(), 1), DEAF);
+        var _ = ObservedTransport.around(transport, List.of(NO_OP_OBSERVER))
+                .open(new Feed.Request(Command.once("kv.watch"), Arguments.none(), 1), NO_OP_LISTENER);
         Class<?> observed = transport.feeds().getFirst().getClass();
         for (Method each : Feed.Listener.class.getMethods()) {
             assertThat(observed.getDeclaredMethod(each.getName(), each.getParameterTypes()))

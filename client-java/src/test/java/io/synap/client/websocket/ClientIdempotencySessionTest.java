@@ -8,28 +8,28 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The numbers of a session, compared with a simple model. */
+/** Checks the request sequence numbers of an idempotency session against a reference model. */
 final class ClientIdempotencySessionTest {
     private static final System.Logger LOG = System.getLogger(ClientIdempotencySessionTest.class.getName());
 
     @Test
-    void noNumberIsAssignedWhileOneAWindowOlderIsUnanswered() {
+    void fullWindowAssignsNoSequenceNumberUntilOldestRequestCompletes() {
         ClientIdempotencySession session = new ClientIdempotencySession();
         for (long i = 1; i <= ClientIdempotencySession.WINDOW; i++) {
-            assertThat(session.take()).isEqualTo(i);
+            assertThat(session.nextSequence()).isEqualTo(i);
         }
-        session.done(2);
+        session.release(2);
         assertThat(session.isFull()).isTrue();
-        assertThat(session.take()).isZero();
-        session.done(1);
-        assertThat(session.answeredBelow()).isEqualTo(3);
-        assertThat(session.take()).isEqualTo(ClientIdempotencySession.WINDOW + 1L);
-        assertThat(session.take()).isEqualTo(ClientIdempotencySession.WINDOW + 2L);
-        assertThat(session.take()).isZero();
+        assertThat(session.nextSequence()).isZero();
+        session.release(1);
+        assertThat(session.lowWaterMark()).isEqualTo(3);
+        assertThat(session.nextSequence()).isEqualTo(ClientIdempotencySession.WINDOW + 1L);
+        assertThat(session.nextSequence()).isEqualTo(ClientIdempotencySession.WINDOW + 2L);
+        assertThat(session.nextSequence()).isZero();
     }
 
     @Test
-    void theLowestUnansweredNumberIsCorrect() {
+    void lowestPendingSequenceNumberMatchesReferenceModel() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         LOG.log(System.Logger.Level.INFO, "ClientIdempotencySessionTest -Dsynap.seed=" + seed);
         Random random = new Random(seed);
@@ -39,7 +39,7 @@ final class ClientIdempotencySessionTest {
         for (int i = 0; i < 100_000; i++) {
             if (random.nextInt(100) < 52) {
                 boolean full = !open.isEmpty() && next - open.first() >= ClientIdempotencySession.WINDOW;
-                assertThat(session.take()).as("seed %d", seed).isEqualTo(full ? 0 : next);
+                assertThat(session.nextSequence()).as("seed %d", seed).isEqualTo(full ? 0 : next);
                 if (!full) {
                     open.add(next++);
                 }
@@ -47,10 +47,10 @@ final class ClientIdempotencySessionTest {
                 List<Long> some = new ArrayList<>(open.headSet(open.first() + 50));
                 long done = random.nextInt(50) == 0 ? open.last() : some.get(random.nextInt(some.size()));
                 open.remove(done);
-                session.done(done);
+                session.release(done);
             }
             long below = open.isEmpty() ? next : open.first();
-            assertThat(session.answeredBelow()).as("seed %d", seed).isEqualTo(below);
+            assertThat(session.lowWaterMark()).as("seed %d", seed).isEqualTo(below);
         }
     }
 }

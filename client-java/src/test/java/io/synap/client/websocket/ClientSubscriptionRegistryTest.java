@@ -25,13 +25,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Subscriptions continue on new connections. */
+/** Tests that subscriptions resume after a reconnect. */
 @Timeout(60)
 final class ClientSubscriptionRegistryTest {
     private static final Feed.Request ROOM = new Feed.Request(
             Command.repeatable("stream.subscribe"), Arguments.none().text("room", "r"), 10);
 
-    /** Records the calls. */
+    /** A listener that records its callbacks. */
     static class Heard implements Feed.Listener {
         final BlockingQueue<String> words = new LinkedBlockingQueue<>(100_000);
 
@@ -75,7 +75,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aSubscriptionContinuesAfterItsLastEvent() throws Exception {
+    void subscriptionResumesFromLastCursorAfterReconnect() throws Exception {
         BlockingQueue<CapturedRequest> second = new LinkedBlockingQueue<>(10);
         Script first = wire -> {
             wire.performHandshake();
@@ -134,7 +134,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void creditGrantedWithoutAConnectionIsNotSentToTheNext() throws Exception {
+    void creditGrantedWhileDisconnectedIsNotSentAfterReconnect() throws Exception {
         CountDownLatch gone = new CountDownLatch(1);
         BlockingQueue<String> commands = new LinkedBlockingQueue<>(10);
         Script first = wire -> {
@@ -172,7 +172,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void openingAgainIsRetriedAfterATemporaryError() throws Exception {
+    void resubscribeIsRetriedAfterATransientError() throws Exception {
         Script first = wire -> {
             wire.performHandshake();
             subscribed(wire);
@@ -200,7 +200,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aServerThatStopsDoesNotEndIt() throws Exception {
+    void subscriptionResumesAfterServerShutdown() throws Exception {
         Script stops = wire -> {
             wire.performHandshake();
             wire.event(name(subscribed(wire)), "end", "1", "SHUTTING_DOWN");
@@ -249,7 +249,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aSubscriptionThatWasNeverOpenFailsWithoutAServer() throws Exception {
+    void initialSubscribeFailsWhenServerIsUnreachable() throws Exception {
         Heard heard = new Heard();
         try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::reset);
                 WebSocketTransport client = new WebSocketTransport(
@@ -261,7 +261,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aSubscriptionWhoseOpeningWasLostFailsWithoutAServer() throws Exception {
+    void lostSubscribeRequestFailsAtDeadlineIfServerStaysUnreachable() throws Exception {
         Script loses = wire -> {
             wire.performHandshake();
             wire.next();
@@ -278,9 +278,9 @@ final class ClientSubscriptionRegistryTest {
         }
     }
 
-    /** Otherwise a message that the caller publishes next would be leased to it. */
+    /** Otherwise the server could lease the caller's next published message to the closed subscription. */
     @Test
-    void theCloseDoesNotWaitForTheAnswerToTheOpening() throws Exception {
+    void closeIsSentWithoutWaitingForTheSubscribeResponse() throws Exception {
         BlockingQueue<CapturedRequest> requests = new LinkedBlockingQueue<>(10);
         Script script = wire -> {
             wire.performHandshake();
@@ -333,7 +333,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void refusedCreditAndARefusedCloseAreSentAgain() throws Exception {
+    void throttledCreditAndCloseRequestsAreRetried() throws Exception {
         BlockingQueue<String> accepted = new LinkedBlockingQueue<>(10);
         Script throttling = wire -> {
             subscribed(wire.performHandshake());
@@ -380,7 +380,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void theChangesOfAnInterruptedOperationArriveOnce() throws Exception {
+    void changeEventsOfOneOperationAreNotDuplicatedAcrossReconnects() throws Exception {
         AtomicInteger connections = new AtomicInteger();
         CountDownLatch creditReturned = new CountDownLatch(1);
         // The operation has four changes, and only its last one has a cursor.
@@ -413,7 +413,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void tenThousandSubscriptionsAreOpenedAgainInGroups() throws Exception {
+    void tenThousandSubscriptionsResubscribeInBoundedBatches() throws Exception {
         int feeds = 10_000;
         AtomicInteger most = new AtomicInteger();
         Script all = wire -> {
@@ -445,7 +445,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aListenerMayHoldALock() throws Exception {
+    void creditAndCloseUnderTheListenersLockDoNotDeadlock() throws Exception {
         int events = 2_000;
         Object lock = new Object();
         AtomicInteger told = new AtomicInteger();

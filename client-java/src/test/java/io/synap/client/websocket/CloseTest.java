@@ -29,14 +29,14 @@ import org.junit.jupiter.api.Timeout;
 /** Closing a client. */
 @Timeout(60)
 final class CloseTest {
-    private static final Script WELL = wire -> wire.performHandshake().answerAll();
+    private static final Script HEALTHY_SERVER = wire -> wire.performHandshake().answerAll();
 
-    /** A close waits only half a second for each thread. */
+    /** Waits until all transport threads have exited, because close waits only 500 ms for each thread. */
     private static void awaitNoThreads() {
         AwaitilityDefaults.await().until(() -> threads() == 0);
     }
 
-    /** A close that took less than that has waited for all threads. */
+    /** Closes the client. If that took less than the 500 ms join timeout, all its threads have exited. */
     private static void close(WebSocketTransport client) {
         long began = System.nanoTime();
         client.close();
@@ -52,7 +52,7 @@ final class CloseTest {
     }
 
     @Test
-    void theErrorTellsWhetherTheCallMayHaveBeenExecuted() throws Exception {
+    void closeFailsInFlightWritesAsIndeterminateAndReadsAsUnavailable() throws Exception {
         CountDownLatch received = new CountDownLatch(3);
         try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received))) {
             WebSocketTransport client = TransportFixtures.of(server);
@@ -88,7 +88,7 @@ final class CloseTest {
     }
 
     @Test
-    void aCloseWaitsWhileACancelledCallGivesItsResultBack() throws Exception {
+    void closeWaitsForTheUndoRequestOfACancelledCall() throws Exception {
         CountDownLatch received = new CountDownLatch(1);
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
         Script late = wire -> {
@@ -120,7 +120,7 @@ final class CloseTest {
 
     @Test
     void acceptedCallsAreSentBeforeClosing() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(WELL)) {
+        try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER)) {
             WebSocketTransport client = closingPatiently(server);
             List<Call<Value>> writes = new ArrayList<>();
             for (int i = 0; i < 2000; i++) {
@@ -133,8 +133,8 @@ final class CloseTest {
     }
 
     @Test
-    void itMayBeClosedFromACallback() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(WELL)) {
+    void clientCanBeClosedFromAResponseCallback() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER)) {
             WebSocketTransport client = TransportFixtures.of(server);
             Call<Value> read = new Call<>(
                     TransportFixtures.READ,
@@ -154,8 +154,8 @@ final class CloseTest {
     }
 
     @Test
-    void itMayBeClosedWhileOthersSend() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(WELL)) {
+    void callsConcurrentWithCloseSucceedOrFailWithClientClosed() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER)) {
             for (int round = 0; round < 20; round++) {
                 WebSocketTransport client = TransportFixtures.of(server, 16);
                 AwaitilityDefaults.await().until(client::isConnected);
@@ -187,8 +187,8 @@ final class CloseTest {
     }
 
     @Test
-    void fiftyClientsLeaveNoThreadBehind() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(WELL)) {
+    void closingFiftyClientsLeaksNoThreads() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER)) {
             int before = Thread.activeCount();
             for (int i = 0; i < 50; i++) {
                 try (WebSocketTransport client = TransportFixtures.of(server)) {
@@ -202,7 +202,7 @@ final class CloseTest {
     }
 
     @Test
-    void itMayBeClosedBeforeItIsConnected() throws Exception {
+    void closeDuringHandshakeFailsPendingCallsAndStopsThreads() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::ignoreAll)) {
             WebSocketTransport client = TransportFixtures.of(server);
             Call<Value> waiting = call(client, TransportFixtures.ONCE);
@@ -214,7 +214,7 @@ final class CloseTest {
     }
 
     @Test
-    void aServerThatStopsReadingDoesNotKeepItOpen() throws Exception {
+    void closeCompletesWhenServerStopsReading() throws Exception {
         CountDownLatch end = new CountDownLatch(1);
         Script deaf = wire -> {
             wire.performHandshake();
@@ -251,8 +251,8 @@ final class CloseTest {
     }
 
     @Test
-    void aClosedClientIsForgotten() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(WELL)) {
+    void closedClientCanBeGarbageCollected() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER)) {
             WeakReference<WebSocketTransport> gone = usedAndClosed(server);
             AwaitilityDefaults.await().until(() -> {
                 System.gc();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 /** Connecting to a server, and the error messages if that fails. */
 @Timeout(60)
 final class ConnectTest {
-    private static final Script WELL = wire -> wire.performHandshake().answerAll();
+    private static final Script HEALTHY_SERVER = wire -> wire.performHandshake().answerAll();
 
     private final ManualTimer timer = new ManualTimer();
 
@@ -50,12 +50,12 @@ final class ConnectTest {
     }
 
     /**
-     * Calls a server that runs this script, with a working second server; then returns the error if there is no second
-     * one.
+     * Checks that the client fails over from a server running this script to a healthy server. Returns the error that a
+     * client without the healthy server gets.
      */
     private String afterTrying(Script script) throws Exception {
         try (ScriptedServer bad = new ScriptedServer(script);
-                ScriptedServer good = new ScriptedServer(WELL)) {
+                ScriptedServer good = new ScriptedServer(HEALTHY_SERVER)) {
             try (WebSocketTransport client = timer.client(bad.uri(), good.uri())) {
                 assertThat(result(call(client, TransportFixtures.WRITE))).isEqualTo("done");
             }
@@ -68,7 +68,7 @@ final class ConnectTest {
     }
 
     @Test
-    void noServerListens() throws Exception {
+    void refusedConnectionFailsCallsWithNotConnected() throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         // The local port of a connection refuses connections, and no other process can take it.
         try (ServerSocket peer = new ServerSocket(0, 1, loopback);
@@ -84,7 +84,7 @@ final class ConnectTest {
     }
 
     @Test
-    void aNameMayHaveAddressesWhereNobodyListens() throws Exception {
+    void dialerTriesNextResolvedAddressWhenFirstRefuses() throws Exception {
         WebSocketClientConnection.Owner nobody = new WebSocketClientConnection.Owner() {
             @Override
             public void repeat(OutboundClientCall clientCall) {}
@@ -147,7 +147,7 @@ final class ConnectTest {
     void aHandshakeWithoutAnAnswerTimesOut() throws Exception {
         Duration deadline = TransportFixtures.CONNECT_TIMEOUT.multipliedBy(2);
         try (ScriptedServer silent = new ScriptedServer(ScriptedServerConnection::ignoreAll);
-                ScriptedServer good = new ScriptedServer(WELL);
+                ScriptedServer good = new ScriptedServer(HEALTHY_SERVER);
                 WebSocketTransport withBoth = timer.client(silent.uri(), good.uri());
                 WebSocketTransport withOne = timer.client(silent.uri())) {
             silent.awaitAccepted(2);
@@ -180,7 +180,7 @@ final class ConnectTest {
     }
 
     @Test
-    void aFullServerIsReported() throws Exception {
+    void handshakeStatus503IsIncludedInTheError() throws Exception {
         assertThat(afterTrying(wire -> {
                     wire.handshakeRequest();
                     wire.raw("HTTP/1.1 503 Service Unavailable\r\ncontent-length: 0\r\n\r\n");
@@ -189,7 +189,7 @@ final class ConnectTest {
     }
 
     @Test
-    void anUnknownNameOfTheServerIsExplained() throws Exception {
+    void handshakeStatus403SuggestsServerNamesSetting() throws Exception {
         assertThat(afterTrying(wire -> {
                     wire.handshakeRequest();
                     wire.raw("HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
@@ -211,7 +211,7 @@ final class ConnectTest {
     }
 
     @Test
-    void somethingElseListensThere() throws Exception {
+    void nonHttpServerIsReportedInTheError() throws Exception {
         assertThat(afterTrying(wire -> {
                     wire.raw("220 mail.example ESMTP\r\n\r\n");
                     wire.ignoreAll();
@@ -220,7 +220,7 @@ final class ConnectTest {
     }
 
     @Test
-    void aHandshakeWithoutAnEndIsRefused() throws Exception {
+    void oversizedHandshakeResponseIsRejected() throws Exception {
         assertThat(afterTrying(wire -> {
                     wire.handshakeRequest();
                     for (int i = 0; i < 3000; i++) {
@@ -231,7 +231,7 @@ final class ConnectTest {
     }
 
     @Test
-    void aRestartedServerIsFoundAgain() throws Exception {
+    void clientReconnectsAfterServerRestart() throws Exception {
         Script once = wire -> {
             wire.performHandshake();
             wire.answer(wire.next().id());
@@ -239,7 +239,7 @@ final class ConnectTest {
         Script refuses = wire -> {
             throw new IOException("no");
         };
-        try (ScriptedServer server = new ScriptedServer(once, refuses, refuses, refuses, refuses, WELL);
+        try (ScriptedServer server = new ScriptedServer(once, refuses, refuses, refuses, refuses, HEALTHY_SERVER);
                 WebSocketTransport client = timer.client(server.uri())) {
             assertThat(result(call(client, TransportFixtures.ONCE))).isEqualTo("done");
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
@@ -248,7 +248,7 @@ final class ConnectTest {
     }
 
     @Test
-    void pausesBetweenRoundsDoubleAndHalfOfThemIsRandom() {
+    void reconnectBackoffDoublesPerRoundWithJitter() {
         ReconnectBackoff backoff = new ReconnectBackoff(2, 50, 1000, new SplittableRandom(1));
         long[] bounds = {50, 100, 200, 400, 800, 1000, 1000};
         for (long bound : bounds) {

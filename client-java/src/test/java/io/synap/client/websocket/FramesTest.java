@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Frames of RFC 6455 in both directions. */
+/** Tests encoding and decoding of WebSocket frames (RFC 6455). */
 final class FramesTest {
     private static final System.Logger LOG = System.getLogger(FramesTest.class.getName());
 
@@ -69,7 +69,7 @@ final class FramesTest {
     }
 
     @Test
-    void messagesAreReadHoweverTheyAreCut() throws IOException {
+    void decodesMessagesFromRandomlySplitInput() throws IOException {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         LOG.log(System.Logger.Level.INFO, "FramesTest -Dsynap.seed=" + seed);
         Random random = new Random(seed);
@@ -155,8 +155,8 @@ final class FramesTest {
     }
 
     @Test
-    void theAnswerToAKeyIsThatOfTheRfc() {
-        assertThat(WebSocketClientHandshake.answer("dGhlIHNhbXBsZSBub25jZQ=="))
+    void acceptKeyMatchesRfc6455Example() {
+        assertThat(WebSocketClientHandshake.expectedAcceptKey("dGhlIHNhbXBsZSBub25jZQ=="))
                 .isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 }

@@ -29,15 +29,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What happens to calls whose answers do not arrive. */
+/** Tests retries and errors of calls whose responses never arrive. */
 @Timeout(60)
 final class LostConnectionTest {
-    private static final Script WELL = wire -> wire.performHandshake().answerAll();
+    private static final Script HEALTHY_SERVER = wire -> wire.performHandshake().answerAll();
 
     private final ManualTimer timer = new ManualTimer();
 
-    /** Tests one call of each kind that a first connection has received before it ends in this way. */
-    private static void endsAndIsMadeAgain(Script ending) throws Exception {
+    /**
+     * Ends the first connection with the given script while three calls are in flight. Checks that the read and the
+     * deduplicated write are retried, and that the at-most-once call fails as indeterminate.
+     */
+    private static void assertReconnectsAndRetries(Script ending) throws Exception {
         CountDownLatch sent = new CountDownLatch(1);
         Script first = wire -> {
             wire.performHandshake();
@@ -47,7 +50,7 @@ final class LostConnectionTest {
             await(sent);
             ending.serve(wire);
         };
-        try (ScriptedServer server = new ScriptedServer(first, WELL);
+        try (ScriptedServer server = new ScriptedServer(first, HEALTHY_SERVER);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             Call<Value> read = call(client, TransportFixtures.READ);
             Call<Value> write = call(client, TransportFixtures.WRITE);
@@ -71,7 +74,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void theAttemptsOfAWriteAreCountedAndARefusedRetryIsIndeterminate() throws Exception {
+    void writeRetryCarriesAttemptNumberAndIsIndeterminateIfRejected() throws Exception {
         for (Command write : List.of(TransportFixtures.WRITE, Command.idempotent("queue.pause"))) {
             BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>(2);
             Script lost = wire -> {
@@ -122,18 +125,18 @@ final class LostConnectionTest {
     }
 
     @Test
-    void theServerEndsIt() throws Exception {
-        endsAndIsMadeAgain(ScriptedServerConnection::end);
+    void reconnectsAndRetriesAfterServerClosesSocket() throws Exception {
+        assertReconnectsAndRetries(ScriptedServerConnection::end);
     }
 
     @Test
-    void aMemberWithoutALeaderIsLeftForTheNextEndpoint() throws Exception {
+    void noLeaderErrorFailsOverToTheNextEndpoint() throws Exception {
         Script cutOff = wire -> {
             wire.fail(wire.performHandshake().next().id(), "NO_LEADER");
             wire.ignoreAll();
         };
         try (ScriptedServer first = new ScriptedServer(cutOff);
-                ScriptedServer second = new ScriptedServer(WELL);
+                ScriptedServer second = new ScriptedServer(HEALTHY_SERVER);
                 WebSocketTransport client = new WebSocketTransport(
                         TransportFixtures.options(List.of(first.uri(), second.uri()), 16, Duration.ofSeconds(60)),
                         TransportFixtures.DEADLINE)) {
@@ -142,7 +145,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void aLostLeaderFailsAWriteAndRepeatsARead() throws Exception {
+    void leaderLostErrorFailsWritesAndRetriesReads() throws Exception {
         Script member = wire -> {
             wire.fail(wire.performHandshake().next().id(), "LEADER_LOST");
             wire.fail(wire.next().id(), "LEADER_LOST");
@@ -164,7 +167,7 @@ final class LostConnectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"NO_PERMISSION", "HOOK_REFUSED", "HOOK_FAILED"})
-    void aRepeatWithoutPermissionLeavesTheFirstAttemptUnknown(String refusal) throws Exception {
+    void unauthorizedRetryMakesTheWriteIndeterminate(String refusal) throws Exception {
         Script lost = wire -> wire.performHandshake().next();
         Script refusing = wire -> {
             wire.fail(wire.performHandshake().next().id(), refusal);
@@ -179,55 +182,55 @@ final class LostConnectionTest {
     }
 
     @Test
-    void theConnectionIsReset() throws Exception {
-        endsAndIsMadeAgain(ScriptedServerConnection::reset);
+    void reconnectsAndRetriesAfterConnectionReset() throws Exception {
+        assertReconnectsAndRetries(ScriptedServerConnection::reset);
     }
 
     @Test
-    void theServerReportsThatItStops() throws Exception {
-        endsAndIsMadeAgain(wire -> wire.close(1001));
+    void reconnectsAndRetriesAfterGoingAwayCloseFrame() throws Exception {
+        assertReconnectsAndRetries(wire -> wire.close(1001));
     }
 
     @Test
-    void theConnectionIsCutInTheMiddleOfAFrame() throws Exception {
-        endsAndIsMadeAgain(wire -> wire.raw(new byte[] {(byte) 0x82, 100, 10, 98, 10}));
+    void reconnectsAndRetriesAfterTruncatedFrame() throws Exception {
+        assertReconnectsAndRetries(wire -> wire.raw(new byte[] {(byte) 0x82, 100, 10, 98, 10}));
     }
 
     @Test
-    void theServerSendsAnInvalidFrame() throws Exception {
-        endsAndIsMadeAgain(wire -> {
+    void reconnectsAndRetriesAfterInvalidFrame() throws Exception {
+        assertReconnectsAndRetries(wire -> {
             wire.raw("HTTP/1.1 500 Oops\r\n\r\n");
             wire.ignoreAll();
         });
     }
 
     @Test
-    void theServerSendsAFrameThatIsNoProtobuf() throws Exception {
-        endsAndIsMadeAgain(wire -> {
+    void reconnectsAndRetriesAfterMalformedProtobuf() throws Exception {
+        assertReconnectsAndRetries(wire -> {
             wire.frame(WebSocketOpcode.BINARY, new byte[] {10, 120, 1});
             wire.ignoreAll();
         });
     }
 
     @Test
-    void theServerSendsText() throws Exception {
-        endsAndIsMadeAgain(wire -> {
+    void reconnectsAndRetriesAfterUnexpectedTextFrame() throws Exception {
+        assertReconnectsAndRetries(wire -> {
             wire.frame(WebSocketOpcode.TEXT, new byte[] {'{', '}'});
             wire.ignoreAll();
         });
     }
 
     @Test
-    void theServerAnnouncesAFrameThatIsTooLarge() throws Exception {
-        endsAndIsMadeAgain(wire -> {
+    void reconnectsAndRetriesAfterOversizedFrameHeader() throws Exception {
+        assertReconnectsAndRetries(wire -> {
             wire.raw(new byte[] {(byte) 0x82, 127, 0x7f, 0, 0, 0, 0, 0, 0, 0});
             wire.ignoreAll();
         });
     }
 
     @Test
-    void theServerRefusesAWholeFrame() throws Exception {
-        endsAndIsMadeAgain(wire -> {
+    void reconnectsAndRetriesAfterServerRejectsFrameAsMalformed() throws Exception {
+        assertReconnectsAndRetries(wire -> {
             wire.fail(0, "MALFORMED");
             wire.ignoreAll();
         });
@@ -253,7 +256,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void writesThatWereSentAreIndeterminateIfTheServerStaysLost() throws Exception {
+    void sentWritesAreIndeterminateIfServerStaysUnreachable() throws Exception {
         Script first = wire -> {
             wire.performHandshake();
             wire.next();
@@ -273,10 +276,10 @@ final class LostConnectionTest {
     }
 
     @Test
-    void aConnectionThatIsOpenOnOneSideOnlyIsFoundByItsSilence() throws Exception {
+    void halfOpenConnectionIsDetectedByIdleTimeout() throws Exception {
         Duration silence = Duration.ofSeconds(1);
         CountDownLatch received = new CountDownLatch(1);
-        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received), WELL);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received), HEALTHY_SERVER);
                 WebSocketTransport client = timer.client(silence, server.uri())) {
             Call<Value> write = call(client, TransportFixtures.WRITE);
             await(received);
@@ -287,7 +290,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void aServerThatAnswersPingsIsNotSilentAndItsOwnAreAnswered() throws Exception {
+    void pongsKeepConnectionAliveAndServerPingsAreAnswered() throws Exception {
         BlockingQueue<ScriptedServerConnection> wires = new LinkedBlockingQueue<>(10);
         Script patient = wire -> {
             wires.add(wire.performHandshake());
@@ -300,10 +303,10 @@ final class LostConnectionTest {
                 WebSocketTransport client = timer.client(TransportFixtures.DEADLINE, server.uri())) {
             assertThat(wires.take().pongs().take()).isEqualTo("ab");
             WebSocketClientConnection connection = Objects.requireNonNull(client.callSender.connection());
-            long alive = connection.aliveNanos();
+            long alive = connection.lastActivityNanos();
             long silenceEnd = alive + TransportFixtures.DEADLINE.toNanos();
             timer.set(silenceEnd);
-            AwaitilityDefaults.await().until(() -> connection.aliveNanos() > alive);
+            AwaitilityDefaults.await().until(() -> connection.lastActivityNanos() > alive);
 
             Call<Value> read = new Call<>(TransportFixtures.READ, Arguments.none(), WireValue::tree, silenceEnd + 1);
             timer.set(silenceEnd + 1);
@@ -315,7 +318,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void callsAreRepeatedInTheirOrderWithTheirNumbersBeforeNewOnes() throws Exception {
+    void retriedCallsKeepOrderAndSequenceNumbersAndPrecedeNewCalls() throws Exception {
         int calls = 500;
         BlockingQueue<Long> numbers = new LinkedBlockingQueue<>(10_000);
         CountDownLatch some = new CountDownLatch(1);
@@ -355,8 +358,8 @@ final class LostConnectionTest {
     }
 
     @Test
-    void onlyTheCallThatIsTooLargeFailsAtOnce() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(WELL);
+    void oversizedCallFailsImmediatelyWithoutAffectingOtherCalls() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             Call<Value> large = large(5 * 1024 * 1024);
             client.send(large);
@@ -368,7 +371,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void aCallThatIsTooLargeForTheServerIsNotRepeated() throws Exception {
+    void callRejectedByServerAsTooLargeIsNotRetried() throws Exception {
         Script strict = wire -> {
             wire.performHandshake();
             CapturedRequest first = wire.next();
@@ -376,7 +379,7 @@ final class LostConnectionTest {
             assertThat(List.of(first.command(), second.command())).contains("kv.get");
             wire.close(1009);
         };
-        try (ScriptedServer server = new ScriptedServer(strict, WELL);
+        try (ScriptedServer server = new ScriptedServer(strict, HEALTHY_SERVER);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             Call<Value> small = call(client, TransportFixtures.READ);
             Call<Value> large = large(1024 * 1024);

@@ -47,7 +47,7 @@ final class ScriptedServerConnection {
     /** Accepts the handshake, with these additional headers. */
     ScriptedServerConnection performHandshake(String headers) throws IOException {
         raw("HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: "
-                + WebSocketClientHandshake.answer(handshakeRequest()) + "\r\n" + headers + "\r\n");
+                + WebSocketClientHandshake.expectedAcceptKey(handshakeRequest()) + "\r\n" + headers + "\r\n");
         return this;
     }
 

@@ -14,14 +14,14 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Subscriptions at a limit of the server. */
+/** Tests subscriptions that the server rejects with LIMIT_REACHED. */
 @Timeout(60)
 final class SubscriptionLimitTest {
     private static final Feed.Request ROOM = new Feed.Request(
             Command.repeatable("stream.subscribe"), Arguments.none().text("room", "r"), 10);
 
     @Test
-    void onlyASubscriptionThatWasOpenIsRetriedWithOneWarning() throws Exception {
+    void limitReachedFailsNewSubscriptionButResubscribeRetriesWithOneWarning() throws Exception {
         Script full = wire -> {
             wire.performHandshake();
             wire.fail(nextOpening(wire).id(), "LIMIT_REACHED");

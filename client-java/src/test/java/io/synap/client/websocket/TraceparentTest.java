@@ -58,7 +58,7 @@ final class TraceparentTest {
     }
 
     @Test
-    void withoutATraceARequestHasNoSuchField() throws Exception {
+    void untracedRequestOmitsTraceparent() throws Exception {
         assertThat(sent(new ClientOptions())).isEmpty();
         assertThat(sent(new ClientOptions().observer(new Tracing(Optional.empty()))))
                 .isEmpty();

@@ -44,7 +44,7 @@ final class TransportBackpressureTest {
     };
 
     @Test
-    void readsOvertakeWritesWithoutANumber() throws Exception {
+    void readsBypassWritesBlockedByFullIdempotencyWindow() throws Exception {
         try (ScriptedServer server = new ScriptedServer(FIRST_LAST);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> writes = new ArrayList<>();
@@ -65,7 +65,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void theNumberOfCallsWaitingAtTheServerIsLimited() throws Exception {
+    void concurrentLongPollCallsAreLimited() throws Exception {
         AtomicInteger waiting = new AtomicInteger();
         Script script = wire -> {
             wire.performHandshake();
@@ -88,7 +88,7 @@ final class TransportBackpressureTest {
         try (ScriptedServer server = new ScriptedServer(script);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> waits = new ArrayList<>();
-            for (int i = 0; i < 2 * InFlightClientCalls.WAITS_MAX; i++) {
+            for (int i = 0; i < 2 * InFlightClientCalls.LONG_POLLS_MAX; i++) {
                 Call<Value> call = new Call<>(
                         Command.once("wait"),
                         Arguments.none(),
@@ -98,12 +98,12 @@ final class TransportBackpressureTest {
                 client.send(call);
                 waits.add(call);
             }
-            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightClientCalls.WAITS_MAX);
+            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightClientCalls.LONG_POLLS_MAX);
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
-            for (Call<Value> each : waits.subList(0, InFlightClientCalls.WAITS_MAX)) {
+            for (Call<Value> each : waits.subList(0, InFlightClientCalls.LONG_POLLS_MAX)) {
                 assertThat(result(each)).isEqualTo("done");
             }
-            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightClientCalls.WAITS_MAX);
+            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightClientCalls.LONG_POLLS_MAX);
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
             for (Call<Value> each : waits) {
                 assertThat(result(each)).isEqualTo("done");
@@ -112,7 +112,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void threadsThatMustNotBlockGetAnErrorAtTheLimit() throws Exception {
+    void callsFromCallbacksFailInsteadOfBlockingAtInFlightLimit() throws Exception {
         Script script = wire -> {
             wire.performHandshake();
             wire.answer(wire.next().id());
@@ -151,7 +151,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void aThreadThatIsInterruptedWhileItWaitsForRoomHasSentNothing() throws Exception {
+    void callerInterruptedDuringBackpressureFailsWithoutSending() throws Exception {
         try (ScriptedServer server =
                         new ScriptedServer(wire -> wire.performHandshake().ignoreAll());
                 WebSocketTransport client = TransportFixtures.of(server, 2)) {
@@ -171,7 +171,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void withoutAConnectionNoCallBlocksItsCaller() throws Exception {
+    void fullSendQueueFailsFastWhileDisconnected() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::reset);
                 WebSocketTransport client = TransportFixtures.of(server, 4)) {
             server.awaitAccepted(2);
@@ -186,7 +186,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void aBlockingCallOnTheThreadThatReceivesAnswersFails() throws Exception {
+    void blockingCallOnReaderThreadFailsWithWouldBlock() throws Exception {
         // The first answer arrives while the client's thread is still busy with later work.
         Script script = wire -> {
             wire.performHandshake();
@@ -219,7 +219,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void cancelledCallsMakeRoom() throws Exception {
+    void cancelledCallsFreeInFlightCapacity() throws Exception {
         Script script = wire -> {
             wire.performHandshake();
             while (true) {
@@ -240,7 +240,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void theSizeOfWaitingCallsIsLimited() throws Exception {
+    void sendQueueIsBoundedInBytes() throws Exception {
         ClientSendQueue sendQueue = new ClientSendQueue(new ClientSessions(), 1000, 10_000);
         sendQueue.put(flight(4_000), Optional.empty());
         sendQueue.put(flight(4_000), Optional.empty());
@@ -270,7 +270,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void aCallbackThatThrowsAffectsNothingElse() throws Exception {
+    void throwingCallbackDoesNotAffectConnectionOrOtherCalls() throws Exception {
         try (ScriptedServer server =
                         new ScriptedServer(wire -> wire.performHandshake().answerAll());
                 WebSocketTransport client = TransportFixtures.of(server)) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The common functions of workers. */
+/** Tests the behavior that all workers share: concurrency, batching, failure handling and shutdown. */
 @Timeout(30)
 final class WorkTest {
     private static final WorkerListener SILENT = new WorkerListener() {};
@@ -82,7 +82,7 @@ final class WorkTest {
     }
 
     @Test
-    void noMoreHandlersRunAtOnceThanTheWorkerHasAndNoneIsIdleWhenThereIsWork() {
+    void handlerConcurrencyReachesButNeverExceedsTheLimit() {
         AtomicInteger running = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         CountDownLatch all = new CountDownLatch(4);
@@ -117,7 +117,7 @@ final class WorkTest {
     }
 
     @Test
-    void aListenerThatThrowsAndAnExecutorThatIsFullDoNotEndIt() {
+    void workerSurvivesThrowingListenerAndSaturatedExecutor() {
         WorkerListener broken = new WorkerListener() {
             @Override
             public void handlerFailed(List<?> items, Throwable reason) {
@@ -143,7 +143,7 @@ final class WorkTest {
     }
 
     @Test
-    void stagesCountAsRunningUntilTheyAreComplete() {
+    void asyncHandlersHoldAConcurrencySlotUntilCompletion() {
         List<CompletableFuture<String>> stages = Collections.synchronizedList(new ArrayList<>());
         Worker worker = start(WorkOptions.of(2), Handler.begun(item -> {
             CompletableFuture<String> stage = new CompletableFuture<>();
@@ -161,7 +161,7 @@ final class WorkTest {
     }
 
     @Test
-    void batchesAreFullOrHaveWaitedLongEnough() {
+    void batchIsDispatchedAtMaxSizeOrAfterLingerTime() {
         List<Integer> sizes = Collections.synchronizedList(new ArrayList<>());
         WorkOptions options = WorkOptions.of(2).withBatches(10, Duration.ofMillis(20));
         try (Worker _ = start(options, Handler.ofMany(items -> sizes.add(items.size())))) {
@@ -183,7 +183,7 @@ final class WorkTest {
     }
 
     @Test
-    void closingWaitsForHandlersAndGivesBackWaitingItems() throws InterruptedException {
+    void closeWaitsForRunningHandlersAndReleasesPrefetchedItems() throws InterruptedException {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         Worker worker = start(WorkOptions.of(1).withAhead(10), Handler.ofOne(item -> {
@@ -205,7 +205,7 @@ final class WorkTest {
     }
 
     @Test
-    void aHandlerThatOutlivesTheGraceIsInterruptedAndItsItemGivenBackOnce() throws InterruptedException {
+    void handlerExceedingGracePeriodIsInterruptedAndItsItemReleasedOnce() throws InterruptedException {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch left = new CountDownLatch(1);
         Worker worker = start(WorkOptions.of(1).withGrace(Duration.ofMillis(10)), Handler.ofOne(item -> {
@@ -240,7 +240,7 @@ final class WorkTest {
     }
 
     @Test
-    void heldItemsAreReportedAtEachBeat() {
+    void heartbeatCoversRunningAndPrefetchedItems() {
         CountDownLatch go = new CountDownLatch(1);
         WorkOptions options = WorkOptions.of(1).withAhead(2).withBeat(Duration.ofMillis(5), Duration.ofMinutes(1));
         try (Worker _ = start(options, Handler.ofOne(item -> go.await()))) {
@@ -251,7 +251,7 @@ final class WorkTest {
     }
 
     @Test
-    void aSourceThatEndsIsSubscribedToAgainUnlessTheClientIsClosed() {
+    void workerResubscribesAfterSourceFailureUnlessClientIsClosed() {
         AtomicInteger subscriptions = new AtomicInteger();
         List<Throwable> told = Collections.synchronizedList(new ArrayList<>());
         Flow.Publisher<Integer> failing = subscriber -> {
@@ -279,7 +279,7 @@ final class WorkTest {
     }
 
     @Test
-    void batchesOfAnswersGrowWithTheLoad() {
+    void acksAreBatchedWhileThePreviousBatchIsInFlight() {
         List<List<Integer>> sent = Collections.synchronizedList(new ArrayList<>());
         List<CompletableFuture<String>> answers = Collections.synchronizedList(new ArrayList<>());
         Batches<Integer> batches = new Batches<>(5, 1, Runnable::run, batch -> {

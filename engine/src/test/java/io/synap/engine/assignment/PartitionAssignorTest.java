@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class PartitionAssignorTest {
     @Test
-    void eachStrategyHasItsForm() {
+    void roundRobinRangeAndStickyProduceExpectedAssignments() {
         assertThat(fresh(Strategy.ROUND_ROBIN, 7, 3)).containsExactly(0, 1, 2, 0, 1, 2, 0);
         assertThat(fresh(Strategy.RANGE, 7, 3)).containsExactly(0, 0, 0, 1, 1, 2, 2);
         assertThat(fresh(Strategy.STICKY, 7, 3)).containsExactly(0, 0, 0, 1, 1, 2, 2);

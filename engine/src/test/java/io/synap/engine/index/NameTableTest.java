@@ -53,7 +53,7 @@ final class NameTableTest {
     }
 
     @Test
-    void listsInTheOrderOfNamesFromBehindAName() {
+    void listsNamesInByteOrderAfterTheCursor() {
         for (String name : List.of("b", "a", "\u00ff", "ab", "")) {
             table.add(new Thing(name));
         }

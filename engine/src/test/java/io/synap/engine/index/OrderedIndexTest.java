@@ -71,7 +71,7 @@ final class OrderedIndexTest {
     }
 
     @Test
-    void aPairOccursOnce() {
+    void duplicateDeadlineAndSequenceIsRejected() {
         index.insert(5, 1, 0);
         index.insert(5, 2, 0);
         assertThatThrownBy(() -> index.insert(5, 1, 9)).isInstanceOf(IllegalStateException.class);

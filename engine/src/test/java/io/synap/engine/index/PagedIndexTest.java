@@ -94,7 +94,7 @@ final class PagedIndexTest {
         assertThat(index.floor(probe)).isEqualTo(floor == null ? -1 : floor);
     }
 
-    /** Whatever changes while an image is read in slices, it contains the state at its start. */
+    /** An image that is read incrementally contains the state at the time it was opened, regardless of later writes. */
     @Test
     void anImageIsOfOneMoment() {
         SplittableRandom random = RandomTestSeed.random("anImageIsOfOneMoment");

@@ -18,7 +18,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void messagesExpireWithoutAConsumerBehindALongerTtlAndAnOrderingKey() {
+    void messagesExpireEvenWhenBlockedByLongerTtlOrOrderingKey() {
         store.configure(QueueSetting.MESSAGE_TTL_MILLIS, 1_000);
         store.publish(new MessageBuilder("long").key("k").ttl(9_000).build());
         store.publish(new MessageBuilder("held").key("k").build());
@@ -39,7 +39,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void aDelayedNackOfTheLastDeliveryIsADeadLetterAtOnce() {
+    void delayedNackOfLastAllowedDeliveryDeadLettersImmediately() {
         store.configure(Map.of());
         store.publish(new MessageBuilder("m").maxDeliveries(1).build());
         store.nack(store.receiveOne("c").receipt(), 60_000, "");

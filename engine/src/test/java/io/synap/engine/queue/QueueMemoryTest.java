@@ -43,7 +43,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void messagesAfterAPurgeUseTheMemoryOfThePurgedOnes() {
+    void publishAfterPurgeReusesFreedMemory() {
         publish(20_000, PAYLOAD);
         long full = store.shard.queues().slabBytes();
         store.purge(Scope.ALL);
@@ -52,7 +52,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void manyQueuesKeepFewIdleConsumersEach() {
+    void idleConsumersPerQueueAreBoundedWhenThereAreManyQueues() {
         QueueConsumerTable consumers = new QueueConsumerTable(1);
         NativeBuffer name = new NativeBuffer(Long.BYTES);
         for (long i = 0; i < 200; i++) {
@@ -63,7 +63,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void aMessageOfAHundredBytesTakesAtMostAHundredAndSixty() {
+    void messageWith100BytePayloadUsesAtMost160Bytes() {
         publish(200_000, PAYLOAD);
         assertThat(store.shard.queues().slabBytes() / 200_000.0).isLessThan(160);
         double accounted = (store.shard.usedBytes() - usedByEmptyQueue) / 200_000.0;
@@ -110,7 +110,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void aLargeQueueIsPurgedAtOnceAndFreedInSlices() {
+    void largeQueueIsPurgedImmediatelyAndFreedIncrementally() {
         publish(50_000, PAYLOAD);
         publish(10, "x".repeat(100_000));
         long full = store.shard.queues().slabBytes();
@@ -126,7 +126,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void purgedMessagesAreKeptOnlyForOpenImages() throws IOException {
+    void purgedMessagesAreRetainedOnlyWhileAnOlderSnapshotIsOpen() throws IOException {
         publish(20_000, PAYLOAD);
         long full = store.shard.queues().slabBytes();
         try (ShardImage image = store.engine.openImage(store.shard.index())) {
@@ -143,7 +143,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void aLargePayloadIsReadAfterItsMessageIsGone() {
+    void retainedLargePayloadIsReadableAfterAck() {
         String large = "abcdefghij".repeat(20_000);
         store.publish(large);
         store.shard.lock();
@@ -165,7 +165,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void aLargePayloadSurvivesItsDeathAndAnImage() throws IOException {
+    void largePayloadSurvivesDeadLetteringSnapshotAndRedrive() throws IOException {
         String large = "abcdefghij".repeat(5_000);
         store.publish(large);
         store.reject(store.receiveOne("c").receipt(), "too large for me");
@@ -178,7 +178,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void manyShortLivedConsumersLeaveNothingBehind() {
+    void inFlightConsumerCountReturnsToZeroAfterAckOrLeaseExpiry() {
         store.configure(QueueSetting.LEASE_MILLIS, 1_000);
         for (int i = 0; i < 3_000; i++) {
             store.publish("m");

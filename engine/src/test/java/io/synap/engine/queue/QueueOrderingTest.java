@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Ordering keys, and the position of a message that is given back. */
+/** Tests ordering keys and the queue position of a nacked message. */
 final class QueueOrderingTest {
     private final QueueEngineFixture store = new QueueEngineFixture();
 
@@ -44,7 +44,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void aMessageCanBeGivenBackBehindTheOthersOfItsPriority() {
+    void nackCanRequeueMessageAtTheTailOfItsPriority() {
         store.configure(QueueSetting.FAIRNESS_EVERY, 0);
         for (int i = 0; i < 3; i++) {
             store.publish("m");
@@ -63,7 +63,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void aMessageGivenBackBehindTheOthersKeepsTheOrderOfItsKey() {
+    void requeueAtTailPreservesOrderWithinOrderingKey() {
         store.publish(new MessageBuilder("first").key("k").build());
         store.publish(new MessageBuilder("second").key("k").build());
         store.publish("other");
@@ -74,7 +74,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void aDelayedMessageHoldsUpItsOrderingKey() {
+    void delayedMessageBlocksLaterMessagesWithSameOrderingKey() {
         store.publish(new MessageBuilder("first").key("k").delay(100).build());
         store.publish(new MessageBuilder("second").key("k").build());
         assertThat(store.receive("c", 5)).isEmpty();
@@ -83,7 +83,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void aRedrivenMessageGoesBeforeYoungerOnesOfItsOrderingKey() {
+    void redrivenMessagePrecedesNewerMessagesWithSameOrderingKey() {
         for (int i = 0; i < 3; i++) {
             store.publish(new MessageBuilder("m").key("k").build());
         }

@@ -30,7 +30,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void aQueueThatDropsItsOldestMakesThemDeadLetters() {
+    void dropOldestPolicyDeadLettersOldestUnleasedMessages() {
         dropBeyond(QueueSetting.MAX_DEPTH, 3);
         store.publish("leased");
         store.receiveOne("c");
@@ -48,7 +48,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void theOldestIsDroppedWhetherItIsDelayedWaitsForItsKeyOrCanBeReceived() {
+    void dropOldestAppliesToDelayedBlockedAndReadyMessages() {
         dropBeyond(QueueSetting.MAX_DEPTH, 4);
         store.publish(new MessageBuilder("held").key("k").build());
         store.receiveOne("c");
@@ -79,7 +79,7 @@ final class QueueOverflowTest {
 
     @Test
     @Timeout(60)
-    void droppingCostsNoMoreWhenConsumersHaveManyMessages() {
+    void dropOldestStaysFastWithManyLeasedMessages() {
         int held = 400_000;
         int dropped = 40_000;
         store.configure(Map.of());
@@ -92,7 +92,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void aLogOfAnEarlierVersionDropsTheSameMessagesAsThen() {
+    void replayOfLegacyPublishUsesLegacyDropOrder() {
         dropBeyond(QueueSetting.MAX_DEPTH, 2);
         publishAsBefore(new MessageBuilder("delayed").delay(60_000).build());
         publishAsBefore(QueueEngineFixture.message("ready"));

@@ -31,7 +31,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void prefetchBoundsWhatAConsumerHas() {
+    void prefetchLimitsUnackedMessagesPerConsumer() {
         store.configure(QueueSetting.PREFETCH, 2);
         for (int i = 0; i < 5; i++) {
             store.publish("m");
@@ -47,7 +47,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void messagesWithoutAckAreRemovedOnDelivery() {
+    void noAckReceiveRemovesMessagesOnDelivery() {
         store.publish("x".repeat(20_000));
         store.publish("b");
         assertThat(store.receive("c", 5, 0, true))
@@ -58,7 +58,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void aPausedQueueDeliversNothingAndNotifiesWhenItContinues() {
+    void pausedQueueDeliversNothingAndWakesConsumersOnResume() {
         store.publish("m");
         assertThat(store.configure(QueueSetting.PAUSED, 1).applied()).isTrue();
         assertThat(store.receive("c", 1)).isEmpty();
@@ -118,7 +118,7 @@ final class QueuePrefetchAndAdminTest {
 
     @Test
     @Timeout(60)
-    void purgingCostsNoMoreWhenConsumersHaveManyMessages() {
+    void purgeStaysFastWithManyLeasedMessages() {
         int held = 200_000;
         store.holdMany(held);
         for (int i = 0; i < 5_000; i++) {
@@ -130,7 +130,7 @@ final class QueuePrefetchAndAdminTest {
 
     @Test
     @Timeout(60)
-    void aDeduplicationIdCanBeUsedAgainAnyNumberOfTimes() {
+    void deduplicationIdIsReusableAfterEachRemoveOrPurge() {
         store.configure(QueueSetting.DEDUP_WINDOW_MILLIS, 86_400_000);
         QueueOperation.Message message = new MessageBuilder("m").dedup("d").build();
         for (long id = 1; id <= 100_000; id += 2) {
@@ -142,7 +142,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void aQueueThatIsCreatedAgainKeepsOnlyItsIds() {
+    void recreatedQueueIsEmptyAndContinuesMessageIds() {
         store.publish("m");
         QueueEngineFixture.Received former = store.receiveOne("c");
         assertThat(store.apply(new QueueOperation.Delete(QueueEngineFixture.name()))
@@ -172,7 +172,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void onlyDeadLettersAreRemovedIfRequested() {
+    void removeRestrictedToDeadLettersSkipsLiveMessages() {
         for (int i = 0; i < 3; i++) {
             store.publish("m");
         }
@@ -190,7 +190,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void theQueueReturnsItsStatistics() {
+    void queueReportsReadyCountsOldestMessageTimeAndLeaseOwner() {
         store.publish(new MessageBuilder("m").priority(7).build());
         store.now += 5;
         store.publish("m");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Publishing dead letters again. */
+/** Tests redrive, which moves dead letters back into their queue. */
 final class QueueRedriveTest {
     private final QueueEngineFixture store = new QueueEngineFixture();
 
@@ -29,8 +29,8 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void aMessageRedrivenByIdStartsAgainAndKeepsItsHistory() {
-        die(1, "bad");
+    void redriveByIdResetsDeliveryCountAndKeepsFailureHistory() {
+        createDeadLetters(1, "bad");
         assertThat(store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L, 2L)))
                         .itemError(1))
                 .isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
@@ -46,7 +46,7 @@ final class QueueRedriveTest {
 
     @Test
     void aFullQueueAcceptsNoRedrivenMessage() {
-        die(1, "");
+        createDeadLetters(1, "");
         store.configure(QueueSetting.MAX_DEPTH, 1);
         store.publish("m");
         assertThat(store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)))
@@ -61,10 +61,10 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void onlyMatchingLettersAreRedriven() {
-        die(3, "timeout of upstream");
+    void redriveMovesOnlyDeadLettersMatchingItsFilter() {
+        createDeadLetters(3, "timeout of upstream");
         long between = store.now += 10;
-        die(2, "no such user");
+        createDeadLetters(2, "no such user");
         store.publish(new MessageBuilder("m").ttl(5).build());
         store.now += 5;
         store.advance();
@@ -88,7 +88,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void inALogOfAnEarlierVersionWhatIsRedrivenExpires() {
+    void replayOfLegacyRedriveKeepsMessageTtl() {
         rejectWithTtl(5);
         store.applyWithout(
                 QueueOperationCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
@@ -107,8 +107,8 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void aRateSpreadsTheLettersOverTime() {
-        die(30, "");
+    void redriveRespectsItsRateLimit() {
+        createDeadLetters(30, "");
         assertThat(begin(0, "", 0, 0, 0, 10)).isEqualTo(1);
         for (int second = 1; second <= 2; second++) {
             for (int i = 0; i < 10; i++) {
@@ -128,8 +128,8 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void afterAPauseARedriveContinuesWithOneSecondOfMessages() {
-        die(100, "");
+    void redriveBurstAfterStallIsCappedAtOneSecondOfItsRate() {
+        createDeadLetters(100, "");
         begin(0, "", 0, 0, 0, 10);
         store.now += 60_000;
         store.advance();
@@ -137,16 +137,16 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void manyLettersAreRedrivenInSlices() {
-        die(2_500, "");
+    void largeRedriveRunsInBatchesOf1000() {
+        createDeadLetters(2_500, "");
         assertThat(begin(0, "", 0, 0, 0, 0)).isEqualTo(1_000);
         store.advance();
         assertThat(store.count(QueueMessageState.READY)).isEqualTo(2_500);
     }
 
     @Test
-    void aRedriveHaltsWhenHalfOfWhatItPublishedDiesAgain() {
-        die(100, "");
+    void redriveHaltsWhenHalfOfItsMessagesAreDeadLetteredAgain() {
+        createDeadLetters(100, "");
         begin(0, "", 0, 0, 0, 10);
         for (int i = 0; i < 9; i++) {
             store.now += 100;
@@ -173,8 +173,8 @@ final class QueueRedriveTest {
 
     @Test
     void redrivesRunConcurrently() {
-        die(4, "first");
-        die(4, "second");
+        createDeadLetters(4, "first");
+        createDeadLetters(4, "second");
         begin(0, "first", 0, 0, 0, 1);
         begin(0, "second", 0, 0, 0, 2);
         assertThat(begin(0, "third", 0, 0, 0, 0)).isZero();
@@ -191,8 +191,8 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void theNumberOfRedrivesIsLimitedAndOneStopEndsAll() {
-        die(100, "");
+    void concurrentRedrivesAreLimitedAndStopCancelsAll() {
+        createDeadLetters(100, "");
         for (int i = 0; i < QueueRedriveRegistry.ACTIVE_MAX; i++) {
             assertThat(begin(0, "", 0, 0, 0, 1)).isEqualTo(1);
         }
@@ -208,7 +208,7 @@ final class QueueRedriveTest {
 
     @Test
     void aRedriveIgnoresLaterDeadLetters() {
-        die(3, "");
+        createDeadLetters(3, "");
         begin(0, "", 0, 0, 0, 1);
         store.reject(store.receiveOne("c").receipt(), "again");
         for (int i = 0; i < 10; i++) {
@@ -222,24 +222,24 @@ final class QueueRedriveTest {
     @Test
     void theOldestOfTooManyDeadLettersAreRemoved() {
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 3);
-        die(5, "");
+        createDeadLetters(5, "");
         assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(3L, 4L, 5L);
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 1);
         store.advance();
         assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(5L);
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 0);
         store.advance();
-        die(1, "");
+        createDeadLetters(1, "");
         assertThat(store.letters()).isEmpty();
         assertThat(store.queue().counter(QueueCounter.DEAD_LETTERS_DROPPED)).isEqualTo(6);
     }
 
     @Test
-    void deadLettersAreKeptForTheirTime() {
+    void deadLettersExpireAfterRetentionPeriod() {
         store.configure(QueueSetting.DEAD_LETTER_RETENTION_MILLIS, 1_000);
-        die(1, "");
+        createDeadLetters(1, "");
         store.now += 500;
-        die(1, "");
+        createDeadLetters(1, "");
         store.now += 499;
         assertThat(store.advance()).isZero();
         store.now += 1;
@@ -247,7 +247,7 @@ final class QueueRedriveTest {
         assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(2L);
     }
 
-    private void die(int messages, String error) {
+    private void createDeadLetters(int messages, String error) {
         for (int i = 0; i < messages; i++) {
             store.publish("m");
             store.reject(store.receiveOne("c").receipt(), error);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The functions of queues, one at a time. */
+/** Tests each queue feature in isolation. */
 final class QueueSemanticsTest {
     private final QueueEngineFixture store = new QueueEngineFixture();
 
@@ -50,7 +50,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void unknownNamesAreRefusedAndUseNoSequence() {
+    void rejectedAndNoOpOperationsDoNotAdvanceShardSequence() {
         long sequence = store.shard.sequence();
         Bytes other = Bytes.utf8("{q}other");
         assertThat(store.apply(new QueueOperation.Publish(other, List.of(QueueEngineFixture.message("x"))))
@@ -70,7 +70,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void higherPrioritiesComeFirstAndEveryNthDeliveryIsOfTheLowest() {
+    void higherPriorityIsDeliveredFirstButEveryNthDeliveryServesLowestPriority() {
         store.configure(QueueSetting.FAIRNESS_EVERY, 4);
         for (int i = 0; i < 6; i++) {
             store.publish(new MessageBuilder("high").priority(9).build());
@@ -108,7 +108,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void returnedMessagesAreReceivedInTheOrderOfTheirIds() {
+    void nackedMessagesAreRedeliveredInIdOrder() {
         for (int i = 0; i < 200; i++) {
             store.publish("m");
         }
@@ -140,7 +140,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aMessageWhoseSubscriptionsEndRepeatedlyIsDelayedAndNeverDies() {
+    void repeatedSubscriberLossCausesBackoffButNeverDeadLettering() {
         store.configure(Map.of(
                 QueueSetting.MAX_DELIVERIES, 1L,
                 QueueSetting.BACKOFF_MIN_MILLIS, 1_000L,
@@ -236,7 +236,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aLateAckIsAcceptedUntilItsLeaseIsEnded() {
+    void lateAckIsAcceptedUntilLeaseExpiryIsProcessed() {
         store.publish("m");
         QueueEngineFixture.Received received = store.receiveOne("c");
         store.now += 40_000;
@@ -245,7 +245,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void extendingALeaseMovesItsEnd() {
+    void extendPostponesLeaseExpiry() {
         store.publish("m");
         QueueEngineFixture.Received received =
                 store.receive("c", 1, 1_000, false).getFirst();
@@ -259,7 +259,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void afterItsLastDeliveryAMessageIsADeadLetterWithItsHistory() {
+    void maxDeliveriesDeadLettersMessageWithFailureHistory() {
         store.configure(QueueSetting.MAX_DELIVERIES, 3);
         store.publish("poison");
         store.nack(store.receiveOne("c").receipt(), 0, "first");
@@ -306,7 +306,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void maxDeliveriesOfAMessageOverrideTheQueues() {
+    void perMessageMaxDeliveriesOverridesQueueSetting() {
         store.publish(new MessageBuilder("m").maxDeliveries(1).build());
         store.nack(store.receiveOne("c").receipt(), 0, "");
         assertThat(store.count(QueueMessageState.DEAD)).isEqualTo(1);
@@ -322,7 +322,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aMessageThatIsNotReceivedInTimeIsADeadLetter() {
+    void unleasedMessageIsDeadLetteredWhenItsTtlExpires() {
         store.configure(QueueSetting.MESSAGE_TTL_MILLIS, 1_000);
         store.publish("a");
         store.publish(new MessageBuilder("b").ttl(3_000).build());
@@ -374,7 +374,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aQueueIsBoundedByBytesToo() {
+    void publishExceedingMaxBytesIsRejected() {
         store.configure(QueueSetting.MAX_BYTES, 1_000);
         assertThat(store.apply(new QueueOperation.Publish(
                                 QueueEngineFixture.name(), List.of(QueueEngineFixture.message("x".repeat(1_000)))))
@@ -390,7 +390,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aQueueThatIsCreatedAgainContinuesItsIds() {
+    void recreatedQueueContinuesIdsAndRejectsOldReceipts() {
         store.publish("former");
         Receipt former = store.receiveOne("a").receipt();
         store.apply(new QueueOperation.Delete(QueueEngineFixture.name()));
@@ -402,7 +402,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aDuplicateWithinTheWindowGetsTheFirstOnesId() {
+    void duplicateWithinDedupWindowReturnsOriginalMessageId() {
         store.configure(QueueSetting.DEDUP_WINDOW_MILLIS, 1_000);
         long first = store.publish(new MessageBuilder("a").dedup("d").build());
         store.ack(store.receiveOne("c").receipt());

@@ -15,7 +15,7 @@ import java.lang.ref.Reference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The rules for ids in Redis Streams, one by one. */
+/** Tests that event IDs follow the rules of Redis Streams. */
 final class EventIdTest {
     private static final String MAX = "18446744073709551615";
 
@@ -31,7 +31,7 @@ final class EventIdTest {
     }
 
     @Test
-    void anAutomaticIdIsTheTimeAndCountsWithinIt() {
+    void autoIdIsCurrentMillisecondPlusSequenceNumber() {
         store.now = 5_000;
         assertThat(add("*")).isEqualTo("5000-0");
         assertThat(add("*")).isEqualTo("5000-1");
@@ -40,7 +40,7 @@ final class EventIdTest {
     }
 
     @Test
-    void anAutomaticIdFollowsTheLastOneWhenThatIsAheadOfTheTime() {
+    void autoIdIncrementsLastIdWhenLastIdIsInTheFuture() {
         store.now = 5_000;
         assertThat(add("9000-7")).isEqualTo("9000-7");
         assertThat(add("*")).isEqualTo("9000-8");
@@ -49,7 +49,7 @@ final class EventIdTest {
     }
 
     @Test
-    void anIdByAnotherClockThanTheStatesFollowsTheLastOneToo() {
+    void autoIdFromCallerSuppliedTimeStaysMonotonic() {
         store.now = 5_000;
         assertThat(addByClock(7_000)).isEqualTo("7000-0");
         assertThat(addByClock(6_000)).isEqualTo("7000-1");
@@ -65,7 +65,7 @@ final class EventIdTest {
     }
 
     @Test
-    void anExplicitIdMustBeGreaterThanTheLastOne() {
+    void explicitIdMustExceedLastId() {
         assertThat(add("5-1")).isEqualTo("5-1");
         assertThat(add("5-1")).isEqualTo("EVENT_ID_TOO_SMALL");
         assertThat(add("5-0")).isEqualTo("EVENT_ID_TOO_SMALL");
@@ -75,7 +75,7 @@ final class EventIdTest {
     }
 
     @Test
-    void zeroIsNotAnId() {
+    void appendWithZeroIdIsRejected() {
         assertThat(add("0-0")).isEqualTo("EVENT_ID_ZERO");
         assertThat(store.find("r")).isNull();
         assertThat(add("0-1")).isEqualTo("0-1");
@@ -101,7 +101,7 @@ final class EventIdTest {
     }
 
     @Test
-    void idsAreUnsignedAndEnd() {
+    void idsCompareUnsignedAndAppendFailsAfterMaxId() {
         assertThat(add("9223372036854775808-3")).isEqualTo("9223372036854775808-3");
         assertThat(add("9223372036854775807-3")).isEqualTo("EVENT_ID_TOO_SMALL");
         assertThat(add("*")).isEqualTo("9223372036854775808-4");
@@ -113,7 +113,7 @@ final class EventIdTest {
     }
 
     @Test
-    void theLastIdStaysWhenItsEventGoes() {
+    void deletingLastEventDoesNotLowerLastId() {
         add("5-5");
         assertThat(store.remove("r", "5-5")).isEqualTo(1);
         assertThat(add("5-5")).isEqualTo("EVENT_ID_TOO_SMALL");
@@ -142,7 +142,7 @@ final class EventIdTest {
     }
 
     @Test
-    void theLastIdCanBeSetButNotBelowWhatIsThere() {
+    void setIdRejectsIdBelowExistingOrDeletedEvents() {
         add("5-5");
         assertThat(setId("4-0", -1, "0-0")).isEqualTo("LAST_ID_TOO_SMALL");
         assertThat(setId("9-0", 0, "0-0")).isEqualTo("ENTRIES_ADDED_TOO_SMALL");
@@ -162,7 +162,7 @@ final class EventIdTest {
     }
 
     @Test
-    void anIdOfATrimmedEventIsNotGivenAgain() {
+    void idOfTrimmedEventIsNeverReused() {
         add("100-0");
         add("200-0");
         store.apply(new TrimRoom(RoomEngineFixture.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
@@ -172,7 +172,7 @@ final class EventIdTest {
     }
 
     @Test
-    void aLogOfAnEarlierVersionMayLowerTheIdOfATrimmedRoom() {
+    void replayOfLegacySetIdMayLowerLastIdOfTrimmedRoom() {
         add("100-0");
         store.apply(new TrimRoom(RoomEngineFixture.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         OperationWriter writer = new OperationWriter();

@@ -18,7 +18,7 @@ final class GroupClaimTest {
     private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
-    void everythingIsTheSameOnCopies() throws IOException {
+    void assertReplicasMatchAndClose() throws IOException {
         store.assertCopies();
         store.close();
     }
@@ -69,7 +69,7 @@ final class GroupClaimTest {
         return store.got();
     }
 
-    private void twoHaveTwoEach() {
+    private void deliverTwoEventsToEachOfTwoConsumers() {
         store.appendMany(6);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
@@ -79,7 +79,7 @@ final class GroupClaimTest {
 
     @Test
     void onlyEventsIdleForLongEnoughAreClaimed() {
-        twoHaveTwoEach();
+        deliverTwoEventsToEachOfTwoConsumers();
         assertThat(claim("c", 2_000, false, false, 1, 3)).isEmpty();
         assertThat(store.group().consumerCount())
                 .as("there was no event for it")
@@ -92,16 +92,16 @@ final class GroupClaimTest {
     }
 
     @Test
-    void returningOnlyIdsIsNotADelivery() {
-        twoHaveTwoEach();
+    void claimWithJustIdDoesNotIncrementDeliveryCount() {
+        deliverTwoEventsToEachOfTwoConsumers();
         assertThat(claim("b", 0, false, true, 1)).isEqualTo("0");
         assertThat(store.out.getFirst().event()).isFalse();
         assertThat(store.pending()).startsWith("0 b x1");
     }
 
     @Test
-    void forceMakesPendingWhatExists() {
-        twoHaveTwoEach();
+    void forcedClaimCreatesPendingEntriesOnlyForExistingEvents() {
+        deliverTwoEventsToEachOfTwoConsumers();
         assertThat(claim("c", 0, true, false, 5, 99)).isEqualTo("4x2");
         assertThat(claim("c", 0, true, true, 6)).isEqualTo("5");
         assertThat(store.pending()).endsWith("4 c x2, 5 c x1");
@@ -137,7 +137,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void aClaimThatChangedTheStateIsNotRefused() {
+    void claimAtConsumerLimitIsRejectedOnlyIfItChangedNoState() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
@@ -165,8 +165,8 @@ final class GroupClaimTest {
     }
 
     @Test
-    void timeAndCountCanBeSet() {
-        twoHaveTwoEach();
+    void claimCanSetDeliveryTimeAndRetryCount() {
+        deliverTwoEventsToEachOfTwoConsumers();
         claim("c", 0, store.now - 700, 7, false, false, 0, 1);
         assertThat(store.pending()).startsWith("0 c x7");
         assertThat(PendingStreamEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now - 700);
@@ -176,8 +176,8 @@ final class GroupClaimTest {
     }
 
     @Test
-    void theLastIdOnlyRises() {
-        twoHaveTwoEach();
+    void claimLastIdOptionNeverMovesGroupBackwards() {
+        deliverTwoEventsToEachOfTwoConsumers();
         claim("c", 0, -1, -1, false, false, 5, 1);
         assertThat(store.group().lastIdMillis()).isEqualTo(5);
         assertThat(store.read("d", 9)).isEqualTo("5");
@@ -187,8 +187,8 @@ final class GroupClaimTest {
     }
 
     @Test
-    void eventsRemovedFromTheRoomAreNoLongerPending() {
-        twoHaveTwoEach();
+    void claimDropsPendingEntriesOfDeletedEvents() {
+        deliverTwoEventsToEachOfTwoConsumers();
         store.removeEvent(1);
         assertThat(claim("c", 9_999, true, false, 1)).isEmpty();
         assertThat(store.pending()).startsWith("1 a x1");
@@ -196,7 +196,7 @@ final class GroupClaimTest {
 
     @Test
     void anAutomaticClaimContinuesFromItsCursor() {
-        twoHaveTwoEach();
+        deliverTwoEventsToEachOfTwoConsumers();
         store.removeEvent(2);
         assertThat(autoClaim("c", 0, 0, 3, false)).isEqualTo("0x2, 1 gone, 2x2, next 3");
         assertThat(store.outcome.number()).isEqualTo(2);
@@ -206,7 +206,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void anAutomaticClaimChecksALimitedNumberOfEvents() {
+    void autoClaimScansAtMostTenTimesCountEntries() {
         store.appendMany(50);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 50);
@@ -216,7 +216,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void anAutomaticClaimOfManyChecksNoMoreThanThat() {
+    void autoClaimScanIsCappedAt10000Entries() {
         store.appendMany(10_100);
         store.create(Config.plain(20_000));
         store.read("a", 10_100);

@@ -32,7 +32,7 @@ final class GroupDeadLetterTest {
     private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
-    void everythingIsTheSameOnCopies() throws IOException {
+    void assertReplicasMatchAndClose() throws IOException {
         store.assertCopies();
         store.close();
     }
@@ -56,7 +56,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void retentionLeavesAProtectingGroupItsDeadLettersAlone() {
+    void protectedGroupKeepsDeadLetterEventsWithoutBlockingRetention() {
         store.appendMany(10);
         store.create(new Config(1_000, 3, 0, 0, true, 100, 1_000));
         store.read("a", 10);
@@ -111,7 +111,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void afterItsLastDeliveryAnEventIsADeadLetterWithItsHistory() {
+    void maxDeliveriesDeadLettersEventWithFailureHistory() {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         long first = store.now;
@@ -140,7 +140,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void aLowerLimitIsReachedGradually() {
+    void loweredDeadLetterLimitIsEnforcedGradually() {
         store.appendMany(6);
         store.create(new Config(1_000, 3, 0, 0, false, 100, 1_000));
         reject(5, "no");
@@ -158,7 +158,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void theLastEightAttemptsAreRemembered() {
+    void failureHistoryKeepsLastEightAttempts() {
         store.appendMany(1);
         store.create(new Config(1_000, 12, 0, 0, false, 100, 1_000));
         for (int i = 1; i <= 12; i++) {
@@ -184,7 +184,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void aGroupThatKeepsNoneCountsThem() {
+    void groupWithoutDeadLetterStorageCountsRejectedEventsAsDropped() {
         store.appendMany(1);
         store.create(SharedGroupFixture.PLAIN);
         reject(1, "no");
@@ -219,7 +219,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void aRedrivenEventStartsAgainAndItsOldReceiptsStayInvalid() {
+    void redriveResetsDeliveryCountAndOldReceiptsStayInvalid() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
@@ -236,7 +236,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void aRedriveOfMatchingLettersContinuesInTheBackground() {
+    void filteredRedriveMovesMatchingDeadLettersInTheBackground() {
         store.appendMany(200);
         store.create(new Config(1_000, 3, 0, 0, false, 1_000, 1_000));
         reject(100, "disk full");
@@ -260,7 +260,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void aRedriveKeepsToItsRate() {
+    void redriveRespectsItsRateLimit() {
         store.appendMany(100);
         store.create(new Config(0, 3, 0, 0, false, 1_000, 1_000));
         reject(100, "no");
@@ -284,7 +284,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void theCircuitOpensWhenHalfDiesAgain() {
+    void redrivePausesWhenHalfOfItsEventsAreDeadLetteredAgain() {
         store.appendMany(60);
         store.create(new Config(1_000, 3, 0, 0, false, 1_000, 1_000));
         reject(60, "no");
@@ -319,7 +319,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void deadLettersArePurgedByOffsetOrAsTheyMatchInSlices() {
+    void deadLettersArePurgedByOffsetOrIncrementallyByFilter() {
         store.appendMany(10);
         store.create(SharedGroupFixture.LEASED);
         reject(10, "no");

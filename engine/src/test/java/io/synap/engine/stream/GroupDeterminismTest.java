@@ -62,7 +62,7 @@ final class GroupDeterminismTest {
     }
 
     @Test
-    void groupsThatFollowTheHighestNumberAreRestored() throws IOException {
+    void groupsAreRestoredAfterInternalGroupIdOverflow() throws IOException {
         try (SharedGroupFixture young = new SharedGroupFixture();
                 SharedGroupFixture old = new SharedGroupFixture();
                 SharedGroupFixture copy = new SharedGroupFixture()) {
@@ -86,7 +86,7 @@ final class GroupDeterminismTest {
     }
 
     @Test
-    void aGroupIsCompactedBesideARemovedOneWithItsNumber() throws IOException {
+    void defragmentationHandlesGroupThatReusesIdOfDeletedGroup() throws IOException {
         try (SharedGroupFixture store = new SharedGroupFixture()) {
             store.appendMany(5_000);
             for (int round = 0; round < 2; round++) {

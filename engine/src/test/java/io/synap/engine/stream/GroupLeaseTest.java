@@ -16,14 +16,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Leases, retries, backoff, protection: the functions of groups that Redis does not have. */
+/** Tests the consumer group features that Redis lacks: leases, retries, backoff and protection from retention. */
 final class GroupLeaseTest {
     private static final Retry AT_ONCE = new Retry.AtOnce();
 
     private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
-    void everythingIsTheSameOnCopies() throws IOException {
+    void assertReplicasMatchAndClose() throws IOException {
         store.assertCopies();
         store.close();
     }
@@ -51,7 +51,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void anIdAcksTheCurrentDeliveryAndMessagesThatAreNotLeased() {
+    void ackByIdAcknowledgesLeasedAndUnleasedPendingEvents() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
@@ -63,7 +63,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void aGroupWhoseMembersAllDieLosesNothing() {
+    void noEventIsLostWhenAllLeasesExpireRepeatedly() {
         store.appendMany(30);
         store.create(new Config(1_000, 0, 0, 0, false, 0, 1_000));
         for (int round = 1; round <= 5; round++) {
@@ -82,7 +82,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void nackWithoutADelayRedeliversAtOnceInItsPlace() {
+    void nackWithoutDelayRedeliversImmediatelyAndInvalidatesReceipt() {
         store.appendMany(3);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 3);
@@ -93,7 +93,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void nackWithADelayWaits() {
+    void nackWithDelayPostponesRedelivery() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
@@ -158,7 +158,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void aReadMaySetItsLease() {
+    void readCanOverrideLeaseDuration() {
         store.appendMany(1);
         store.create(SharedGroupFixture.PLAIN);
         store.apply(new SharedGroupOperation.Read(
@@ -169,7 +169,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void dueEventsAreProcessedInOrderWithALimit() {
+    void expiredLeasesAreProcessedInOrderUpToTheStepLimit() {
         store.appendMany(25);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 25);
@@ -181,7 +181,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void readinessIsReportedAgain() {
+    void leaseExpiryWakesWaitingConsumers() {
         List<String> ready = new ArrayList<>();
         store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
         store.appendMany(1);
@@ -205,7 +205,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void waitingConsumersAreNotifiedWhenMoreMayBePending() {
+    void raisingPendingLimitWakesWaitingConsumers() {
         store.appendMany(2);
         store.create(Config.plain(1));
         store.read("a", 1);

@@ -13,12 +13,12 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The group functions of Redis 7, command by command. */
+/** Tests that each consumer group command behaves as in Redis 7. */
 final class GroupSemanticsTest {
     private final SharedGroupFixture store = new SharedGroupFixture();
 
     @AfterEach
-    void everythingIsTheSameOnCopies() throws IOException {
+    void assertReplicasMatchAndClose() throws IOException {
         store.assertCopies();
         store.close();
     }
@@ -96,7 +96,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void creatingMakesTheRoomOnlyIfAsked() {
+    void groupCreateCreatesMissingRoomOnlyWithMkstream() {
         var create = new SharedGroupOperation.Create(
                 SharedGroupFixture.ROOM,
                 SharedGroupFixture.GROUP,
@@ -129,7 +129,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void consumersAreMadeByReadingAndBounded() {
+    void readCreatesConsumersUpToTheLimit() {
         store.append(1);
         store.create(SharedGroupFixture.PLAIN);
         for (int i = 0; i < 10; i++) {
@@ -145,7 +145,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void aDeletedConsumersEventsAreDoneUnlessReleased() {
+    void deleteConsumerDropsPendingEntriesUnlessTheyAreReleased() {
         store.appendMany(5);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
@@ -183,7 +183,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void anIdGivesAConsumerItsOwnPendingEventsAgain() {
+    void readWithExplicitIdRedeliversConsumersOwnPendingEvents() {
         store.appendMany(4);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
@@ -210,7 +210,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void pendingIsBounded() {
+    void readIsRejectedAtPendingEntryLimit() {
         store.appendMany(3);
         store.create(SharedGroupOperation.Config.plain(2));
         assertThat(store.read("a", 9)).isEqualTo("0, 1");
@@ -274,7 +274,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void deletingAGroupOrItsRoomFreesWhatWasPending() {
+    void deletingGroupOrRoomFreesPendingEntries() {
         store.appendMany(300);
         long withoutGroup = store.shard.usedBytes();
         store.create(SharedGroupFixture.LEASED);

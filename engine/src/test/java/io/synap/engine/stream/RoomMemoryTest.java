@@ -50,7 +50,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void trimmedAwayEventsLeaveNothingBehind() {
+    void trimmingAllEventsFreesTheirMemory() {
         store.configure("r", Mode.CREATE, RoomEngineFixture.settings(0, 0, 0, true));
         long empty = store.shard.usedBytes();
         fillCausally("r", 3_000);
@@ -62,7 +62,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void compactionSwitchedOffGivesItsIndexBack() {
+    void disablingCompactionFreesTheKeyIndex() {
         store.configure("r", Mode.CREATE, RoomEngineFixture.settings(0, 0, 0, true));
         for (int i = 0; i < 2_000; i++) {
             store.add("r", "*", "key", "k" + i);
@@ -78,7 +78,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void aChunkThatIsMostlyDeadTakesLess() {
+    void chunksShrinkAfterMostOfTheirEventsAreDeleted() {
         for (int i = 0; i < 20_000; i++) {
             store.add("r", (i + 1) + "-0", "data", "0123456789".repeat(10));
         }
@@ -95,7 +95,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void aRoomThatIsRemovedWhileAnImageIsReadIsInTheImageAndComesBackAfterIt() throws IOException {
+    void roomDeletedDuringSnapshotIsIncludedAndFreedAfterwards() throws IOException {
         fillCausally("big", 20_000);
         store.add("big", "*", "data", "x".repeat(100_000));
         fillCausally("other", 100);
@@ -131,7 +131,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void aResetForgetsEverything() throws IOException {
+    void shardResetFreesAllRoomsAndAllowsRestore() throws IOException {
         fillCausally("r", 5_000);
         long digest = store.shard.digest();
         byte[] image = store.image().toByteArray();
@@ -146,7 +146,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void manySmallRoomsAreCheap() {
+    void roomWithOneSmallEventUsesLessThan900Bytes() {
         int rooms = 20_000;
         for (int i = 0; i < rooms; i++) {
             store.add("room" + i, "*", "data", "0123456789".repeat(10));

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sealing, resealing, and the references to runs. A chunk has 31 of the events of these tests. */
+/**
+ * Tests sealing (moving old events to run files on disk), resealing, and references to run files. In these tests a
+ * chunk holds 31 events.
+ */
 final class SealedRoomTest {
     private static final Bytes ROOM = RoomEngineFixture.name("r");
     private static final Bytes GROUP = Bytes.utf8("g");
@@ -94,7 +97,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void onlyOperationsThatUseHistoryNeedItsFeatureLevel() {
+    void onlySealingRelatedOperationsRequireFeatureLevel7() {
         HistoryFileId fileId = new HistoryFileId(-1, 2);
         Operation plain = new StreamOperation.Configure(ROOM, Mode.EITHER, new Settings(1L, 2L, 3L, true));
         assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::featureLevel))
@@ -113,7 +116,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void roomAboveItsLimitWakesTheSealerOnceAndKeepsAFewBytesAnEvent() {
+    void exceedingMemoryLimitWakesSealerOnceAndSealingFreesEventMemory() {
         AtomicInteger wakes = new AtomicInteger();
         history.onSealDue(wakes::incrementAndGet);
         rooms.configure("r", Mode.CREATE, memoryBytes(1 << 20));
@@ -149,7 +152,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void sealThatIsRepeatedOrMeantForAnotherEpochChangesNothing() {
+    void duplicateOrStaleEpochSealIsANoOp() {
         fill(200);
         StreamOperation.Seal seal = sealed.sealUpTo(room(), 100);
         assertThat(sealed.apply(seal).applied()).isTrue();
@@ -172,7 +175,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void fieldsOfAnOutlineCannotBeRead() {
+    void readingFieldsOfUnloadedSealedEventThrows() {
         fillAndSeal(100);
         long event = room().event(5);
         assertThat(RoomEngineFixture.idOf(event)).isEqualTo("6-0");
@@ -182,7 +185,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void sliceEndsAtAMissAndRefusedFieldsMissAlthoughTheyAreCached() {
+    void readStopsAtCacheMissAndDisabledFieldAccessAlwaysMisses() {
         fillAndSeal(100);
         assertThat(room().readBack(99, 0, 100, Long.MAX_VALUE, OperationResultSink.NONE))
                 .isEqualTo(92);
@@ -194,7 +197,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void missOfAGroupReadChangesNothingAndStagedEventsOutlastTheCache() {
+    void groupReadCacheMissChangesNoStateAndStagedEventsSurviveEviction() {
         fillAndSeal(100);
         createGroup();
         long digest = rooms.shard.digest();
@@ -215,7 +218,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void groupReadOfMoreThanOneMissDeliversWhatThatMissHasLoaded() {
+    void largeGroupReadDeliversOnlyEventsLoadedByOneCacheMiss() {
         fillAndSeal(6_000);
         rooms.apply(new SharedGroupOperation.Create(
                 ROOM,
@@ -268,7 +271,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void deadLetterKeepsItsRunButNoOtherEventOfIt() {
+    void runFileRetainedForDeadLetterKeepsOnlyThatEvent() {
         fillAndSeal(100);
         createGroup();
         rooms.apply(groupRead(5, true), OperationResultSink.NONE);
@@ -317,7 +320,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void openImageKeepsARunThatItHasAlreadyWritten() throws IOException {
+    void openSnapshotRetainsRunFilesOfDeletedRoom() throws IOException {
         fillAndSeal(100);
         Set<HistoryFileId> runs = history.files().keySet();
         try (ShardImage image = rooms.engine.openImage(rooms.shard.index())) {
@@ -332,7 +335,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void copyInAnotherShardSharesTheRun() {
+    void roomCopyInAnotherShardSharesTheRunFile() {
         fillAndSeal(100);
         List<Seen> events = sealed.events("r");
         Shard other = rooms.engine.shard(RoomEngineFixture.<Integer>withText("other", HashSlots::shardOf));
@@ -359,14 +362,14 @@ final class SealedRoomTest {
     }
 
     @Test
-    void hashOfACauseIsAPartOfTheStoredFormat() {
+    void correlationIdHashIsStableInTheOnDiskFormat() {
         long hash = RoomEngineFixture.withText("order-1", (id, length) -> StreamEventFieldCursor.hash(id, length, 0));
         assertThat(SealedHistoryFile.causeKey(StreamEventFieldFormat.CORRELATION_ID, hash))
                 .isEqualTo(6318153113607733248L);
     }
 
     @Test
-    void searchOfCausesContinuesAcrossManyRuns() {
+    void correlationIdSearchSpansManyRunFiles() {
         for (int i = 0; i < 1_100; i++) {
             // Ids this far apart are in different chunks.
             rooms.add("r", ((i + 1L) << 32) + "-0", "correlation_id", i % 549 == 0 ? "rare" : "other");

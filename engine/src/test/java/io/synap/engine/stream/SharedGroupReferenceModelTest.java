@@ -228,7 +228,10 @@ final class SharedGroupReferenceModelTest {
         }
     }
 
-    /** At the end every event is done, a dead letter, or was removed by the room before it was done. */
+    /**
+     * Consumes the remaining events. Afterwards each event is acknowledged, dead-lettered, or was removed from the room
+     * before its ack.
+     */
     private void drain() {
         while (true) {
             store.pass(5_000);

@@ -20,8 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * A shard continues without its last operations, as after a power cut. New numbers must differ from the lost ones in
- * all families, and replaying the log must give the same state.
+ * Simulates a shard that lost its last operations, as after a power failure. No data type may reuse the lost versions,
+ * IDs or offsets, and log replay must give the same state.
  */
 class SkippedNumbersTest {
     private static final Bytes ROOM = RoomEngineFixture.name("room");
@@ -29,7 +29,10 @@ class SkippedNumbersTest {
     private static final Bytes JOBS = RoomEngineFixture.name("jobs");
     private static final Bytes READERS = RoomEngineFixture.name("readers");
 
-    /** The numbers that users see; each one may occur only once. */
+    /**
+     * Runs operations and returns the client-visible identifiers (such as versions, IDs and receipts), which must be
+     * unique.
+     */
     private static List<String> work(RoomEngineFixture store, int round) {
         List<String> seen = new ArrayList<>();
         store.apply(new KvOperation.Set(
@@ -77,7 +80,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void numbersOfLostOperationsAreNotReused() {
+    void versionsAndIdsOfLostOperationsAreNotReused() {
         try (RoomEngineFixture lost = new RoomEngineFixture();
                 RoomEngineFixture rest = new RoomEngineFixture()) {
             prepare(lost);
@@ -94,7 +97,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void aRoomKnowsWhichOffsetsWereNeverUsed() {
+    void skippedOffsetsAreReportedAsUnusedAndNotCounted() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.fill("room", 3);
             store.apply(new ShardControlOperation.Skip());
@@ -111,7 +114,7 @@ class SkippedNumbersTest {
         }
     }
 
-    /** A room whose next offset is the second last of 32 bits. */
+    /** Creates a room whose next offset is the second-highest 32-bit value. */
     private static StreamRoom beforeCarry(RoomEngineFixture store) {
         var _ = store.add("room", "1-0", "data", "a");
         var _ = store.trim("room", Trim.By.LENGTH, 0);
@@ -120,7 +123,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void aCarryOfTheOffsetIsNoLoss() {
+    void offsetCrossing32BitsIsNotTreatedAsSkipped() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             List.of("2-0", "3-0", "4-0").forEach(id -> store.add("room", id, "data", "a"));
@@ -131,7 +134,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void anOffsetThatWasLostAfterACarryWasNeverUsed() {
+    void skippedOffsetBeyond32BitBoundaryIsReportedAsUnused() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             store.fill("room", 1);
@@ -143,7 +146,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void idsContinueAfterAnExplicitOne() {
+    void nextExplicitEventIdIsAcceptedAfterSequenceSkip() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             assertThat(store.add("room", "5-1", "data", "a")).isEqualTo("5-1");
             store.apply(new ShardControlOperation.Skip());
@@ -152,7 +155,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void replayAndImagesGiveTheSameState() throws IOException {
+    void replayAndSnapshotRestoreReproduceStateAfterSequenceSkip() throws IOException {
         try (RoomEngineFixture store = new RoomEngineFixture(1);
                 RoomEngineFixture replayed = new RoomEngineFixture(2);
                 RoomEngineFixture restored = new RoomEngineFixture(3)) {

@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Rooms, as examples. */
+/** Example-based tests of stream rooms: append, read, trim, retention and compaction. */
 final class StreamRoomTest {
     private static final EventIdPair NONE = new EventIdPair(0, 0);
 
@@ -41,7 +41,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void eventsComeBackWithTheirFieldsInOrder() {
+    void readReturnsEventFieldsInAppendOrder() {
         store.add("r", "5-1", "event", "made", "data", "x", "other", "y", "", "", "key", "k", "data", "again");
         var event = store.events("r").getFirst();
         assertThat(event.fields())
@@ -80,7 +80,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void anAppendMakesARoomOnlyWhenAsked() {
+    void appendCreatesMissingRoomOnlyWithCreateFlag() {
         var event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "v"));
         assertThat(store.append("r", false, Trim.NONE, event).rejection()).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
         assertThat(store.shard.sequence()).isZero();
@@ -89,7 +89,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void readingGoesByOffsetByIdAndByTimeForwardAndBackward() {
+    void readsByOffsetIdAndTimeInBothDirections() {
         for (int i = 0; i < 2_000; i++) {
             store.now = 10_000 + 10L * i;
             store.add("r", (10 + 2 * i) + "-3", "data", "v" + i);
@@ -132,7 +132,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void trimmingToALengthKeepsTheNewestAndTheRemovedId() {
+    void trimByLengthKeepsNewestEventsAndLeavesMaxDeletedIdUnchanged() {
         store.fill("r", 1_000);
         assertThat(store.trim("r", By.LENGTH, 10)).isEqualTo(990);
         StreamRoom room = store.room("r");
@@ -151,7 +151,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void trimmingGoesByIdByOffsetByBytesAndByTime() {
+    void trimsByIdOffsetBytesAndTime() {
         for (int i = 0; i < 1_000; i++) {
             store.now = 50_000L + i;
             store.add("r", "*", "data", "v");
@@ -187,7 +187,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void anAppendMayTrimEvenItself() {
+    void appendWithMaxLengthZeroTrimsTheAppendedEvent() {
         store.fill("r", 3);
         var event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "v"));
         assertThat(store.append("r", true, RoomEngineFixture.trim(By.LENGTH, 0), event)
@@ -223,7 +223,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void aRoomKeepsAsManyEventsAndBytesAsItIsSetTo() {
+    void retentionEnforcesMaxEventsAndMaxBytes() {
         store.configure("r", Mode.CREATE, RoomEngineFixture.settings(3, 0, 0, false));
         store.fill("r", 10);
         assertThat(store.offsets("r")).containsExactly(7L, 8L, 9L);
@@ -234,7 +234,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void zeroMeansNoLimit() {
+    void zeroRetentionSettingsMeanUnlimited() {
         store.configure("r", Mode.CREATE, RoomEngineFixture.settings(0, 0, 0, false));
         store.fill("r", 100);
         store.now += 1_000_000_000_000L;
@@ -331,7 +331,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void aLargeEventIsReadInPiecesAndHeldBeyondItsRemoval() {
+    void retainedLargeEventIsReadableAfterRemoval() {
         String value = "0123456789".repeat(20_000);
         store.add("r", "*", "data", "small");
         store.add("r", "*", "before", "x", "data", value, "after", "y");

@@ -4,10 +4,10 @@ import io.synap.monitoring.window.RollupSettings;
 import java.util.List;
 
 /**
- * The settings of API monitoring; the server's section {@code monitor} explains them. Immutable.
+ * The API monitoring settings, documented in the {@code monitor} configuration section. Immutable.
  *
- * @param geoHeader in lower case; empty for none
- * @param geoFile empty for none
+ * @param geoHeader the lower-case name of the geolocation header, or empty
+ * @param geoFile the path of the geolocation database, or empty
  */
 public record ApiMonitorSettings(
         List<String> paths, String project, String geoHeader, String geoFile, RollupSettings windows) {}

@@ -26,7 +26,7 @@ import io.synap.monitoring.window.RollupCounters;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** API monitoring in a server: its handlers, and on a primary the rollup worker. Thread-safe. */
+/** Registers the API monitoring command handlers and, on a primary, runs the rollup worker. Thread-safe. */
 public final class ApiMonitoringService implements ExtensionService, RequestRollupJob {
     private final LogProjectStore store;
     private final ApiMonitorSettings settings;
@@ -49,7 +49,7 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);
         new RequestReplayCommands(store, replaySettings, replayCounters, captureStore, transport).register(handlers);
-        // Jobs are created after this service.
+        // Resolved lazily, because the job service is created after this service.
         Supplier<JobService> jobs = () -> context.get(JobService.class);
         new TraceCommands(store, logs.index(), captureStore, jobs).register(handlers);
     }

@@ -12,10 +12,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A feature that keeps its data in the server's rooms and queues, as a client. Stateless.
+ * A server feature that stores its data in rooms and queues through the client API. Stateless.
  *
- * <p>The server reads the declarations when it starts, also if extensions are switched off. So only {@link #newService} may load the
- * implementation.
+ * <p>The server reads the declarations at startup even if extensions are disabled, so only {@link #newService} may load
+ * implementation classes.
  */
 public interface Extension {
     /** @param contentSecurityPolicy empty for plain text; otherwise the text is HTML */
@@ -23,19 +23,26 @@ public interface Extension {
 
     List<CommandSpec> commands();
 
-    /** The rooms and queues that need special treatment, by their name after {@link ReservedNames#PREFIX} and before the project. */
+    /**
+     * Returns the storage flags of the extension's rooms and queues, keyed by the name segment between
+     * {@link ReservedNames#PREFIX} and the project id.
+     */
     Map<String, Set<ExtensionStorageFlag>> reservedNames();
 
     /** Creates the counters of one server. They become part of its {@link ExtensionContext}. */
     List<ExtensionMetrics> newMetrics();
 
-    /** Called once for a server, at the first use of any extension. It adds a handler for each command, and starts nothing. */
+    /**
+     * Creates the service and registers a handler for each command, without starting background work. Called once per
+     * server, on first use of any extension.
+     */
     ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers);
 
     /**
-     * The body of an HTTP error for clients that cannot read RFC 9457 problems; null for all others.
+     * Returns a custom HTTP error body for clients that cannot read RFC 9457 problem details, or null to use the
+     * default.
      *
-     * @param isPage whether a browser has navigated to a public route
+     * @param isPage whether a browser navigated to a public route
      */
     default @Nullable ErrorBody errorBody(String command, ErrorCode code, String detail, boolean isPage) {
         return null;

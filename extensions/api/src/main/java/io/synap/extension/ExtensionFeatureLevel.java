@@ -1,7 +1,10 @@
 package io.synap.extension;
 
-/** Guards what an earlier version of the server could not read, during a rolling upgrade. Thread-safe. */
+/** Gates storage formats that older servers cannot read during a rolling upgrade. Thread-safe. */
 public interface ExtensionFeatureLevel {
-    /** Called before something of this level is stored. It throws FEATURE_NOT_READY if a member may not understand it. */
+    /**
+     * Call before storing data that requires this feature level. Throws FEATURE_NOT_READY if a cluster member may not
+     * support it.
+     */
     void use(int level);
 }

@@ -1,6 +1,6 @@
 package io.synap.extension;
 
-/** An extension in one server: its background work. Thread-safe. */
+/** The lifecycle of an extension's background work in one server. Thread-safe. */
 public interface ExtensionService {
 
     /** Starts the background work, when the node accepts writes. Idempotent. */

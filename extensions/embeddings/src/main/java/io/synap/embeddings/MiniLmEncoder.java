@@ -18,28 +18,29 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The quantized model all-MiniLM-L6-v2 on ONNX Runtime. Thread-safe. It encodes one text at a time, so it takes one core at most.
+ * Runs the quantized all-MiniLM-L6-v2 model on ONNX Runtime. Encodes one text at a time, so it uses at most one core.
+ * Thread-safe.
  *
- * <p>A vector is the mean of the vectors of the tokens, with one byte for each dimension.
+ * <p>An embedding is the mean-pooled token vector, quantized to one byte per dimension.
  */
 public final class MiniLmEncoder implements Encoder {
     private static final String FILE = "/all-minilm-l6-v2-q";
     private static final int DIMENSIONS = 384;
 
     private final OrtEnvironment environment;
-    private final WordPieceTokenizer pieces;
+    private final WordPieceTokenizer wordPieceTokenizer;
     private final OrtSession session;
 
-    /** Fair, so that a question does not wait for the thread that encodes a whole project. */
+    /** A fair lock, so that a search query is not starved by a thread that embeds a whole project. */
     private final Lock lock = new ReentrantLock(true);
 
     public MiniLmEncoder() throws IOException, OrtException, ReflectiveOperationException {
         try (InputStream tokenizer = resource("-tokenizer.json").openStream()) {
-            pieces = new WordPieceTokenizer(tokenizer);
+            wordPieceTokenizer = new WordPieceTokenizer(tokenizer);
         }
         environment = OnnxRuntimeLoader.load();
         URL model = resource(".onnx");
-        // The file has 23 MB, which a small heap cannot spare.
+        // Load the 23 MB model off-heap.
         try (Arena arena = Arena.ofConfined();
                 InputStream in = model.openStream();
                 OrtSession.SessionOptions options = new OrtSession.SessionOptions()) {
@@ -53,9 +54,9 @@ public final class MiniLmEncoder implements Encoder {
         }
     }
 
-    private static URL resource(String ending) {
+    private static URL resource(String suffix) {
         return Objects.requireNonNull(
-                MiniLmEncoder.class.getResource(FILE + ending), "the jar with the model is missing");
+                MiniLmEncoder.class.getResource(FILE + suffix), "the jar with the model is missing");
     }
 
     @Override
@@ -70,16 +71,16 @@ public final class MiniLmEncoder implements Encoder {
 
     @Override
     public byte[] encode(String text) {
-        long[] ids = pieces.encode(text);
-        long[] ones = new long[ids.length];
-        Arrays.fill(ones, 1);
+        long[] ids = wordPieceTokenizer.encode(text);
+        long[] attentionMask = new long[ids.length];
+        Arrays.fill(attentionMask, 1);
         lock.lock();
         try (OnnxTensor tokens = tensor(ids);
-                OnnxTensor mask = tensor(ones);
+                OnnxTensor mask = tensor(attentionMask);
                 OnnxTensor types = tensor(new long[ids.length]);
                 OrtSession.Result result =
                         session.run(Map.of("input_ids", tokens, "attention_mask", mask, "token_type_ids", types))) {
-            return mean(((OnnxTensor) result.get(0)).getFloatBuffer());
+            return meanPool(((OnnxTensor) result.get(0)).getFloatBuffer());
         } catch (OrtException e) {
             throw new IllegalStateException("the model has failed", e);
         } finally {
@@ -91,8 +92,8 @@ public final class MiniLmEncoder implements Encoder {
         return OnnxTensor.createTensor(environment, new long[][] {values});
     }
 
-    /** Only its direction counts, so it is scaled to the range of a byte. */
-    private static byte[] mean(FloatBuffer tokens) {
+    /** Mean-pools the token vectors and scales the result to int8. Cosine similarity is unaffected by scaling. */
+    private static byte[] meanPool(FloatBuffer tokens) {
         double[] sums = new double[DIMENSIONS];
         for (int i = 0; i < tokens.limit(); i++) {
             sums[i % DIMENSIONS] += tokens.get(i);
@@ -107,10 +108,10 @@ public final class MiniLmEncoder implements Encoder {
 
     @Override
     public double similarity(byte[] first, byte[] second) {
-        return product(first, second) / Math.sqrt((double) product(first, first) * product(second, second));
+        return dotProduct(first, second) / Math.sqrt((double) dotProduct(first, first) * dotProduct(second, second));
     }
 
-    private static int product(byte[] one, byte[] other) {
+    private static int dotProduct(byte[] one, byte[] other) {
         int sum = 0;
         for (int i = 0; i < DIMENSIONS; i++) {
             sum += one[i] * other[i];

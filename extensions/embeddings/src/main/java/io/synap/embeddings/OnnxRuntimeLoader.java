@@ -12,8 +12,8 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * Loads ONNX Runtime so that it fits the way in which the server stops. The library has no public means for that, so this class
- * depends on its version. Stateless.
+ * Loads ONNX Runtime and adapts it to the server's shutdown sequence. Uses reflection on library internals, so it
+ * depends on the library version. Stateless.
  */
 final class OnnxRuntimeLoader {
     private OnnxRuntimeLoader() {}
@@ -22,12 +22,13 @@ final class OnnxRuntimeLoader {
         OrtEnvironment environment = OrtEnvironment.getEnvironment();
         environment.setTelemetry(false);
 
-        // Its shutdown hook releases the environment while the server still answers. A second reference keeps it alive.
-        Method reference = OrtEnvironment.class.getDeclaredMethod("createHandle", long.class, int.class, String.class);
-        reference.setAccessible(true);
-        reference.invoke(null, field("ortApiHandle"), OrtLoggingLevel.ORT_LOGGING_LEVEL_WARNING.getValue(), "synap");
+        // The library's shutdown hook releases the environment while requests are still served. A second reference
+        // keeps it alive.
+        Method createHandle = OrtEnvironment.class.getDeclaredMethod("createHandle", long.class, int.class, String.class);
+        createHandle.setAccessible(true);
+        createHandle.invoke(null, readRuntimeField("ortApiHandle"), OrtLoggingLevel.ORT_LOGGING_LEVEL_WARNING.getValue(), "synap");
 
-        // It would delete its 16 MB of unpacked files at the exit, but the server ends with a halt.
+        // Delete the 16 MB of extracted files here, because the server halts without running delete-on-exit hooks.
         if (Files.exists(unpackedFolder())) {
             try (Stream<Path> files = Files.walk(unpackedFolder())) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -39,10 +40,10 @@ final class OnnxRuntimeLoader {
     }
 
     static Path unpackedFolder() throws ReflectiveOperationException {
-        return (Path) field("tempDirectory");
+        return (Path) readRuntimeField("tempDirectory");
     }
 
-    private static Object field(String name) throws ReflectiveOperationException {
+    private static Object readRuntimeField(String name) throws ReflectiveOperationException {
         Field field = Class.forName("ai.onnxruntime.OnnxRuntime").getDeclaredField(name);
         field.setAccessible(true);
         return field.get(null);

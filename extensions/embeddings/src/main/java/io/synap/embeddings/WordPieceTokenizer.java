@@ -15,11 +15,11 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * The tokenizer of BERT without case: each word becomes the longest pieces that the vocabulary has. The library that usually does
- * this unpacks native code into the home folder. Immutable.
+ * BERT's uncased WordPiece tokenizer, which splits words by greedy longest match against the vocabulary. It avoids the
+ * usual library, which extracts native code into the home directory. Immutable.
  */
 final class WordPieceTokenizer {
-    /** The model was trained with texts of this length. */
+    /** The sequence length that the model was trained with. */
     static final int TOKENS_MAX = 128;
 
     private static final int WORD_CHARS_MAX = 100;
@@ -28,7 +28,7 @@ final class WordPieceTokenizer {
 
     private final Map<String, Integer> ids = new HashMap<>();
 
-    /** @param tokenizer in the JSON format of Hugging Face */
+    /** @param tokenizer a Hugging Face tokenizer JSON file */
     WordPieceTokenizer(InputStream tokenizer) throws IOException {
         new ObjectMapper()
                 .readTree(tokenizer)
@@ -36,14 +36,14 @@ final class WordPieceTokenizer {
                 .forEachEntry((piece, id) -> ids.put(piece, id.intValue()));
     }
 
-    /** The ids of the start mark, of the text as far as it fits, and of the end mark. */
+    /** Returns the token ids of [CLS], the possibly truncated text, and [SEP]. */
     long[] encode(String text) {
-        String plain = ACCENT.matcher(Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFD))
+        String normalized = ACCENT.matcher(Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFD))
                 .replaceAll("");
         List<String> pieces = new ArrayList<>(List.of("[CLS]"));
-        for (Iterator<MatchResult> words = WORD.matcher(plain).results().iterator();
+        for (Iterator<MatchResult> words = WORD.matcher(normalized).results().iterator();
                 words.hasNext() && pieces.size() < TOKENS_MAX; ) {
-            pieces.addAll(pieces(words.next().group()));
+            pieces.addAll(splitWord(words.next().group()));
         }
         pieces.subList(Math.min(pieces.size(), TOKENS_MAX - 1), pieces.size()).clear();
         pieces.add("[SEP]");
@@ -52,18 +52,18 @@ final class WordPieceTokenizer {
                 .toArray();
     }
 
-    private List<String> pieces(String word) {
+    private List<String> splitWord(String word) {
         List<String> pieces = new ArrayList<>();
         for (int start = 0; start < word.length(); ) {
-            String mark = start == 0 ? "" : "##";
+            String continuationPrefix = start == 0 ? "" : "##";
             int end = word.length() > WORD_CHARS_MAX ? start : word.length();
-            while (end > start && !ids.containsKey(mark + word.substring(start, end))) {
+            while (end > start && !ids.containsKey(continuationPrefix + word.substring(start, end))) {
                 end--;
             }
             if (end == start) {
                 return List.of("[UNK]");
             }
-            pieces.add(mark + word.substring(start, end));
+            pieces.add(continuationPrefix + word.substring(start, end));
             start = end;
         }
         return pieces;

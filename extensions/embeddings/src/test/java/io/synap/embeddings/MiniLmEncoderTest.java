@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class MiniLmEncoderTest {
     @Test
-    void textsOfOneMeaningAreSimilarWithoutACommonWord() throws ReflectiveOperationException {
+    void paraphrasesWithoutSharedWordsHaveSimilarEmbeddings() throws ReflectiveOperationException {
         Encoder encoder = ServiceLoader.load(Encoder.class).findFirst().orElseThrow();
         try (encoder) {
             byte[] question = encoder.encode("the disk is full");
@@ -31,7 +31,7 @@ class MiniLmEncoderTest {
     }
 
     @Test
-    void tokensAreThoseOfBert() throws IOException {
+    void tokenizerProducesBertTokenIds() throws IOException {
         try (InputStream in =
                 Objects.requireNonNull(getClass().getResourceAsStream("/all-minilm-l6-v2-q-tokenizer.json"))) {
             WordPieceTokenizer pieces = new WordPieceTokenizer(in);

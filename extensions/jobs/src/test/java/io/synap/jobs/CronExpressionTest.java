@@ -77,7 +77,7 @@ class CronExpressionTest {
         30 2 ? * SUNL  | Europe/Berlin       | 2027-03-01T00:00Z | 2027-03-28T03:00+02:00 2027-04-25T02:30+02:00
         30 1 ? * 7#1   | America/New_York    | 2027-11-01T00:00Z | 2027-11-07T01:30-04:00 2027-12-05T01:30-05:00
         """)
-    void ticksAreAsTheManualSays(String cron, String zone, String from, String ticks) {
+    void fireTimesMatchDocumentedExamplesIncludingDstChanges(String cron, String zone, String from, String ticks) {
         long[] expected = Stream.of(ticks.split(" ", -1))
                 .mapToLong(CronExpressionTest::millis)
                 .toArray();
@@ -89,7 +89,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void someExpressionsNeverFire() {
+    void expressionsForImpossibleTimesNeverFire() {
         // The last two name only the hour that the clock skips.
         for (String cron : List.of("0 0 30 2 *", "0 0 31 4,6 *", "0 0 L-29 2 ?", "* 2 ? 3 SUNL", "* 2 25-31 3 */7")) {
             assertThat(CronExpression.of(cron, "Europe/Berlin").next(millis("2027-01-01T00:00Z")))
@@ -132,13 +132,16 @@ class CronExpressionTest {
         * * * * FRI#0     | the number after # must be from 1 to 5
         * * * * FRI#6     | the number after # must be from 1 to 5
         """)
-    void wrongDayRuleIsRefusedWithItsRemedy(String cron, String remedy) {
+    void invalidDayFieldErrorDescribesTheValidSyntax(String cron, String remedy) {
         assertThatThrownBy(() -> CronExpression.of(cron, "UTC"))
                 .isInstanceOf(SynapException.class)
                 .hasMessageContaining(remedy);
     }
 
-    /** The two day fields, and their date in the month that starts with a day. A date in another month stands for none. */
+    /**
+     * The day-of-month and day-of-week fields, and a function from the first day of a month to the matching date. A
+     * result outside that month means no match.
+     */
     private record DayRule(String text, UnaryOperator<LocalDate> date) {
         static DayRule random(Random random) {
             int weekday = random.nextInt(8);
@@ -209,7 +212,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void theLastTicksOfACenturyAreFoundWithoutTheEarlierOnes() {
+    void findsLastFireTimesOfACenturyWithoutEnumeratingAll() {
         long end = millis("2127-06-01T00:00Z");
         CronExpression cron = CronExpression.of("* * * * 1 *", "UTC");
         assertThat(cron.ticks(cron.beforeLast(2, millis("2027-01-01T00:00Z"), end), end)
@@ -255,7 +258,7 @@ class CronExpressionTest {
                 && ((fields.get(2).isStar() || fields.get(4).isStar()) ? day && weekday : day || weekday);
     }
 
-    /** Wakes up every minute, as a daemon does. */
+    /** Reference implementation that checks the expression once a minute, like a cron daemon. */
     private static long[] daemon(List<Field> fields, ZoneId zone, Instant from, Instant to) {
         LongStream.Builder ticks = LongStream.builder();
         LocalDateTime reached = LocalDateTime.ofInstant(from, zone);
@@ -274,7 +277,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void randomExpressionsFireAsADaemonWould() {
+    void randomExpressionsMatchMinuteByMinuteReferenceImplementation() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < Integer.getInteger("synap.rounds", 300); round++) {

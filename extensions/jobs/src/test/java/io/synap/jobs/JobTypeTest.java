@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class JobTypeTest {
-    /** It may do everything with queues but configure them. */
+    /** A caller with every queue permission except CONFIGURE. */
     private static final class Publisher implements ExtensionRequest.Caller {
         @Override
         public boolean hasPermission(Permission permission, String project) {
@@ -34,7 +34,7 @@ class JobTypeTest {
     }
 
     @Test
-    void theRightToPublishDoesNotStartAWebhook() {
+    void submittingWebhookJobRequiresConfigurePermission() {
         JobType webhook = JobType.of("hook", JobType.WEBHOOK, "", "", 0);
         JobType.of("mail", JobType.WORKER, "", "", 0).requirePermission(new Publisher(), Permission.WRITE);
         webhook.requirePermission(new Publisher(), Permission.READ);

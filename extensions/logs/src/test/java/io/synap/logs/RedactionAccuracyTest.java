@@ -20,10 +20,10 @@ class RedactionAccuracyTest {
         return new TextRedactor(RedactionSettings.DEFAULT);
     }
 
-    /** Loghub has no real secrets, cards or phone numbers, so every such hit is a false one. */
+    /** Loghub has no real secrets, card numbers or phone numbers, so every such match is a false positive. */
     @Test
     @Tag("nightly")
-    void loghubHasFewFalseHits() throws IOException {
+    void redactionHasFewFalsePositivesOnLoghub() throws IOException {
         Map<String, Integer> lines = new TreeMap<>();
         try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path file :

@@ -11,7 +11,7 @@ class CommandGroupTest {
     private final CommandGroup all = new CommandGroup(CommandFamily.QUEUE);
 
     @Test
-    void viewsShareTheListButNotTheirDefaults() {
+    void derivedGroupSharesCommandListButNotDefaultFields() {
         CommandSpec push = all.withDefaults(command -> command.takes(QUEUE))
                 .write("queue.push", "")
                 .takes(CommonCommandFields.LIMIT);
@@ -23,7 +23,7 @@ class CommandGroupTest {
     }
 
     @Test
-    void listedCommandCannotChangeButItsCopyCan() {
+    void registeredCommandSpecIsFrozenButRenamedCopyIsMutable() {
         all.read("queue.list", "");
         CommandSpec list = CommandGroup.commandsOf(all).getFirst();
 

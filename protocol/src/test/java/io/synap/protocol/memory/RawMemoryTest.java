@@ -11,7 +11,7 @@ class RawMemoryTest {
     private static final int LENGTH_MAX = 40;
 
     @Test
-    void rangesOfEveryLengthDifferByAnyOfTheirBytesAndNoOther() {
+    void comparisonDetectsDifferencesOnlyInsideTheRange() {
         try (Arena arena = Arena.ofConfined()) {
             long left = arena.allocate(LENGTH_MAX + 2).address() + 1;
             long right = arena.allocate(LENGTH_MAX + 2).address() + 1;
@@ -33,7 +33,7 @@ class RawMemoryTest {
     }
 
     @Test
-    void copiesOfEveryLengthAndOverlapChangeOnlyTheirTarget() {
+    void copyMatchesArraycopyForEveryLengthAndOverlap() {
         for (int length = 0; length <= LENGTH_MAX; length++) {
             for (int target = 0; target <= 2 * LENGTH_MAX; target++) {
                 byte[] expected = new byte[3 * LENGTH_MAX + 1];

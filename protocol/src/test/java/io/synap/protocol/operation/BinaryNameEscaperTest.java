@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class BinaryNameEscaperTest {
     @Test
-    void textIsShownUnchanged() {
+    void validUtf8IsNotEscaped() {
         for (String name :
                 new String[] {"", "orders", "café 日本 🎉", "a\"b\\c\nd", "C:\\xml", "\ufffd", "\\x", "\\xFF"}) {
             assertThat(BinaryNameEscaper.of(Bytes.utf8(name))).isEqualTo(name);
@@ -17,7 +17,7 @@ class BinaryNameEscaperTest {
     }
 
     @Test
-    void bytesThatAreNotTextAreShownOneByOne() {
+    void invalidUtf8BytesAreHexEscaped() {
         assertThat(BinaryNameEscaper.of(new byte[] {'a', (byte) 0xff, (byte) 0xe2, (byte) 0x82, 'b'}))
                 .isEqualTo("a\\xff\\xe2\\x82b");
         assertThat(BinaryNameEscaper.of(new byte[] {(byte) 0xed, (byte) 0xa0, (byte) 0x80}))
@@ -25,7 +25,7 @@ class BinaryNameEscaperTest {
     }
 
     @Test
-    void noTwoNamesLookTheSame() {
+    void distinctNamesHaveDistinctEscapedForms() {
         byte[] alphabet = {'\\', 'x', 'f', '5', 'c', (byte) 0xff, (byte) 0xc3, (byte) 0xa9};
         Set<String> shown = new HashSet<>();
         int names = 0;

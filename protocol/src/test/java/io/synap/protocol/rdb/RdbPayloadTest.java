@@ -13,7 +13,10 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The server's tests exchange payloads and files with Redis and Valkey. These cover what those servers do not write. */
+/**
+ * Covers RDB payloads that current Redis and Valkey do not write. The server module tests interoperability with those
+ * servers.
+ */
 final class RdbPayloadTest {
 
     private static final int STRING_BYTES_MAX = 1024;
@@ -46,13 +49,13 @@ final class RdbPayloadTest {
     }
 
     @Test
-    void checksumIsThatOfRedis() {
+    void crc64MatchesRedisTestVector() {
         assertThat(Crc64.update(0, ByteBuffer.wrap("123456789".getBytes(ISO_8859_1))))
                 .isEqualTo(0xe9c6_d914_c4b8_d9caL);
     }
 
     @Test
-    void streamIsReadAsItWasWritten() {
+    void streamRoundTripsThroughDumpPayload() {
         assertItems(DumpPayloadWriter.of(STREAM), STREAM.toArray(RdbValueElement[]::new));
     }
 
@@ -69,14 +72,14 @@ final class RdbPayloadTest {
     }
 
     @Test
-    void valueOfAModuleIsSkippedByItsName() {
+    void moduleValueIsReportedAsUnsupportedWithItsTypeName() {
         assertItems(
                 sealed("07 81 bde72da2bb1eb400 02 02 05 0165 03 00000000 00"),
                 new RdbValueElement.Unsupported("it has the type vectorset of a module"));
     }
 
     @Test
-    void largeStringIsSkipped() {
+    void oversizedStringIsReportedAsUnsupported() {
         byte[] payload = DumpPayloadWriter.of(List.of(new RdbValueElement.Text(new byte[STRING_BYTES_MAX + 1])));
 
         assertThat(read(payload).getFirst())
@@ -91,7 +94,7 @@ final class RdbPayloadTest {
     }
 
     @Test
-    void everyCutAndEveryChangedBitIsRefused() {
+    void everyTruncationAndBitFlipIsRejected() {
         byte[] payload = DumpPayloadWriter.of(STREAM);
         for (int at = 0; at < payload.length; at++) {
             byte[] cut = Arrays.copyOf(payload, at);
@@ -106,7 +109,7 @@ final class RdbPayloadTest {
     }
 
     @Test
-    void librariesAreReadAsTheyWereWritten() {
+    void functionLibrariesRoundTripThroughDumpPayload() {
         assertThat(RdbDumpPayload.readLibraries(RdbDumpPayload.ofLibraries(List.of(A, B)), STRING_BYTES_MAX))
                 .containsExactly(A, B);
     }

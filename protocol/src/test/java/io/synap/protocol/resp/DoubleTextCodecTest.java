@@ -44,12 +44,12 @@ final class DoubleTextCodecTest {
             strings = {
                 "", " 1", "1 ", "-", ".", "1.2.3", "1e", "1f", "1d", "nan", "infi", "0x", "1e309", "1e-400", "1\0"
             })
-    void otherTextsAreNoNumbers(String text) {
+    void malformedOrOutOfRangeTextIsRejected(String text) {
         assertThat(parse(text)).isNaN();
     }
 
     @Test
-    void endsOfRangesAreReadLeniently() {
+    void scoreRangeBoundsAreParsedLeniently() {
         assertThat(parseLeniently("")).isZero();
         assertThat(parseLeniently(" \t2\0x")).isEqualTo(2);
         assertThat(parseLeniently("-1e999")).isEqualTo(Double.NEGATIVE_INFINITY);
@@ -58,7 +58,7 @@ final class DoubleTextCodecTest {
     }
 
     @Test
-    void everyNumberIsReadBackFromItsText() {
+    void randomDoublesRoundTripThroughText() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < 20_000; i++) {

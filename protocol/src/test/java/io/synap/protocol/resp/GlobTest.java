@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Long patterns and long texts. */
+/** Tests the correctness and speed of glob matching with long patterns and long inputs. */
 final class GlobTest {
     private static final long SEED = Long.getLong("synap.seed", 1);
     private static final String LETTERS = "ab-^]\\*?[\u00e9";
@@ -30,7 +30,7 @@ final class GlobTest {
     }
 
     @Test
-    void aLongPatternMatchesWhatItsShortFormMatches() {
+    void paddedPatternMatchesSameInputsAsEquivalentShortPattern() {
         Random random = new Random(SEED);
         for (int i = 0; i < 2000; i++) {
             String start = new String[] {"*", "[z", "[^z"}[i % 3];
@@ -48,7 +48,7 @@ final class GlobTest {
 
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void theLengthOfAClassOrOfARunOfStarsAddsNoWorkToAMatch() {
+    void hugeCharacterClassOrStarRunDoesNotSlowMatching() {
         Glob glob = glob("*".repeat(1 << 20) + "[" + "x".repeat(1 << 20) + "0-9]");
         for (int i = 0; i < 20_000; i++) {
             assertThat(glob.matches("customer:" + i)).isTrue();
@@ -58,7 +58,7 @@ final class GlobTest {
 
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aLongPartOfAPatternIsNotComparedAtEveryPositionOfALongText() {
+    void longPatternSegmentOnLongInputMatchesWithinTimeout() {
         String text = "a".repeat(1 << 16);
         String symbols = "[bcdefghijklmnopqrstuvwxyz0123456789a]".repeat(1 << 15);
         for (String end : new String[] {"b", "b*"}) {
@@ -71,14 +71,14 @@ final class GlobTest {
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     @Tag("nightly")
-    void aLongClassIsNotReadAtEveryPositionOfALongText() {
+    void longCharacterClassIsNotRescannedAtEveryInputPosition() {
         String text = "a".repeat(32 << 20);
         assertThat(glob("*[" + "b".repeat(500) + "]*").matches(text)).isFalse();
     }
 
     /** The texts repeat one letter, so that many patterns exceed the limit of backtracking. */
     @Test
-    void aPatternMatchesWhatTheSequenceOfItsSymbolsMatches() {
+    void randomPatternsAgreeWithReferenceMatcher() {
         Random random = new Random(SEED);
         String[] symbols = {"a", "?", "\\a", "[a-b]", "[^*]", "[\u00e9a]", "*", "b", "\\*", "[^a]", "\u00e9", "[]"};
         int matched = 0;
@@ -101,7 +101,10 @@ final class GlobTest {
         assertThat(matched).isBetween(50, 950);
     }
 
-    /** {@code ends[n]} says that the symbols so far match n characters. */
+    /**
+     * Reference matcher that uses dynamic programming. {@code ends[n]} is true if the symbols so far match the first n
+     * characters.
+     */
     private static boolean matches(List<String> symbols, String text) {
         boolean[] ends = new boolean[text.length() + 1];
         ends[0] = true;

@@ -19,7 +19,7 @@ class RespParserTest {
     private static final RespLimits LIMITS = new RespLimits(1024 * 1024, 1024 * 1024, 64 * 1024, 64 * 1024 * 1024);
 
     @Test
-    void requestsCutAtEveryByteGiveTheSameArguments() {
+    void requestsSplitAtAnyByteParseToTheSameArguments() {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < 200; round++) {
             List<List<String>> requests = randomRequests(random, 1 + random.nextInt(4));
@@ -83,7 +83,7 @@ class RespParserTest {
     }
 
     @Test
-    void aRequestThatIsTooLargeInAllIsRefused() {
+    void requestExceedingTotalSizeLimitIsRejected() {
         RespLimits small = new RespLimits(100, 1000, 1000, 1500);
         String two = "*2\r\n$1000\r\n" + "x".repeat(1000) + "\r\n$600\r\n";
         assertThatThrownBy(() -> parse(new RespParser(small), two))
@@ -107,7 +107,7 @@ class RespParserTest {
     }
 
     @Test
-    void aMillionArgumentsAreTaken() {
+    void parsesRequestWithAMillionArguments() {
         StringBuilder text = new StringBuilder("*1048576\r\n");
         text.append("$1\r\nx\r\n".repeat(1_048_576));
         List<List<String>> parsed = parse(text.toString());
@@ -116,7 +116,7 @@ class RespParserTest {
     }
 
     @Test
-    void aHeldRequestIsReturnedAgainEvenIfItsBytesHaveMoved() {
+    void deferredRequestIsReturnedAgainAfterBufferRelocation() {
         byte[] bytes = "set k \"a b\"\r\n".getBytes(StandardCharsets.US_ASCII);
         RespParser parser = new RespParser(LIMITS);
         try (Arena arena = Arena.ofConfined()) {

@@ -23,14 +23,14 @@ class ByteSizeTest {
         "3tb, 3298534883328, 3tb",
         "9223372036854775807, 9223372036854775807, 9223372036854775807"
     })
-    void textMeansBytesAndBytesHaveAShortestText(String text, long bytes, String shortest) {
+    void parsesSizesAndFormatsThemWithLargestExactUnit(String text, long bytes, String shortest) {
         assertThat(ByteSize.parse(text)).hasValue(bytes);
         assertThat(ByteSize.format(bytes)).isEqualTo(shortest);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "kb", "-1", "+1", "1.5", "1,5gb", "1 elephant", "0x10", "9999999999gb"})
-    void otherTextIsNotASize(String text) {
+    void invalidSizeIsRejected(String text) {
         assertThat(ByteSize.parse(text)).isEmpty();
     }
 }

@@ -20,13 +20,13 @@ final class DurationsTest {
         "15, PT15S",
         "PT1M, PT1M"
     })
-    void lengthsAreReadAsPeopleWriteThem(String text, Duration meant) {
+    void parsesUnitSuffixesPlainSecondsAndIso8601(String text, Duration meant) {
         assertThat(Durations.parse(text)).isEqualTo(meant);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "ten", "5x", "1h30", "-5s", "s", "99999999999999999999s", "9223372036854775807d"})
-    void otherTextIsNotADuration(String text) {
+    void invalidDurationIsRejected(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Durations.parse(text))
                 .withMessageContaining("'" + text + "'");

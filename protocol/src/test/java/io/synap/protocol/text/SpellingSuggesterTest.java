@@ -22,7 +22,7 @@ final class SpellingSuggesterTest {
         "http.prot, http.port",
         "HTTP.HOTS, http.host"
     })
-    void aTypingErrorFindsItsWord(String typed, String meant) {
+    void suggestsIntendedWordForTypo(String typed, String meant) {
         assertThat(SpellingSuggester.suggest(typed, WORDS)).first().isEqualTo(meant);
     }
 
@@ -33,7 +33,7 @@ final class SpellingSuggesterTest {
     }
 
     @Test
-    void atMostThreeAreSuggested() {
+    void returnsAtMostThreeSuggestions() {
         assertThat(SpellingSuggester.suggest("aab", List.of("aaa", "aac", "aad", "aae")))
                 .hasSize(3);
     }

@@ -21,7 +21,7 @@ class TextEncodingTest {
     }
 
     @Test
-    void theReplacementCharacterMayBeInAText() {
+    void literalReplacementCharacterIsAcceptedAsValidUtf8() {
         assertThat(TextEncoding.read("a\ufffd".getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo("a\ufffd");
     }

@@ -12,7 +12,7 @@ final class ShardSequenceVectorTest {
     }
 
     @Test
-    void aCounterRisesThroughSeveralOverflows() {
+    void operationCounterKeepsIncreasingAcrossSequenceOverflows() {
         AtomicLong sequence = new AtomicLong(SKIPPED - 1);
         AppliedOperationCounter counter = new AppliedOperationCounter(() -> at(sequence.get(), 0));
         for (long step = 1; step <= 3; step++) {
@@ -22,7 +22,7 @@ final class ShardSequenceVectorTest {
     }
 
     @Test
-    void operationsAreCountedAcrossAnOverflowAndWithoutSkippedNumbers() {
+    void countUntilHandlesOverflowAndExcludesSkippedSequences() {
         assertThat(at(SKIPPED - 2, 10).countUntil(at(SKIPPED + 3, SKIPPED + 12)))
                 .isEqualTo(7);
         assertThat(at(5, 10).countUntil(at(4, 11))).isOne();

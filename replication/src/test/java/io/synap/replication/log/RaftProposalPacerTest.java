@@ -24,7 +24,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void aSingleClientNeverWaits() {
+    void proposalsOfSingleClientAreNeverDelayed() {
         long now = 0;
         for (int pipeline : new int[] {1, 16, 16, 1, 2, 1}) {
             write(pipeline);
@@ -36,7 +36,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void aSmallEntryWaitsForTheOneBeforeUnlessThatIsSlow() {
+    void smallEntryWaitsForInFlightEntryUntilSlowThreshold() {
         pace.onProposed(0);
 
         assertThat(pace.delayNanos(100, MILLI)).isPositive();
@@ -44,7 +44,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void aLargeEntryDoesNotWait() {
+    void largeEntryIsProposedWithoutDelay() {
         pace.onProposed(0);
         assertThat(pace.delayNanos(RaftProposalPacer.LARGE_BYTES, 0)).isZero();
     }
@@ -58,7 +58,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void anEntryWaitsUntilTheClientsOfTheOneBeforeAreBack() {
+    void entryLingersUntilClientsOfPreviousEntryWriteAgain() {
         commitBesideOtherClients(MILLI);
 
         write(2);
@@ -71,7 +71,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void clientsThatSharedAnEntryShareTheNextOne() {
+    void clientsBatchedInOneEntryAreBatchedAgainInNextEntry() {
         commitBesideOtherClients(MILLI);
         write(3);
         pace.onProposed(MILLI);
@@ -84,7 +84,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void clientsThatHaveLeftAreAwaitedOnlyOnce() {
+    void inactiveClientsDelayOnlyOneProposal() {
         commitBesideOtherClients(MILLI);
         pace.onProposed(2 * MILLI);
         pace.onCommitted(3 * MILLI);
@@ -94,7 +94,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void anEntryWaitsForClientsAtMostAsLongAsTheOneBeforeTook() {
+    void lingerTimeIsBoundedByPreviousCommitLatency() {
         commitBesideOtherClients(MILLI);
 
         assertThat(pace.delayNanos(200, MILLI)).isEqualTo(MILLI);
@@ -102,7 +102,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void aSlowEntryDoesNotProlongTheWaitForClients() {
+    void lingerTimeIsCappedAfterSlowCommit() {
         commitBesideOtherClients(900 * MILLI);
 
         assertThat(pace.delayNanos(200, 900 * MILLI)).isEqualTo(RaftProposalPacer.LINGER_NANOS_MAX);

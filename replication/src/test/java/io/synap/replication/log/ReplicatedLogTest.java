@@ -35,7 +35,7 @@ final class ReplicatedLogTest {
     private static final int SHARDS = 4;
     private static final int LARGE_BYTES = 3 << 20;
 
-    /** A member: its state, its own log, and what it has committed. */
+    /** A cluster member with its state machine, its local WAL and its replicated log. */
     private static final class Member implements AutoCloseable {
         private final FakeStateMachine state = new FakeStateMachine();
         private final OperationLog own;
@@ -137,7 +137,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void whatIsCommittedIsTheSameOnEachMember() {
+    void committedWritesYieldSameStateOnLeaderAndFollower() {
         SeededTestRunner.run(3, seed -> {
             Random random = new Random(seed);
             long last = 0;
@@ -158,7 +158,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void aRecordLargerThanAnEntryArrivesInPieces() throws InterruptedException {
+    void largeRecordIsSplitAcrossRaftEntries() throws InterruptedException {
         long position = leader.write(1, "large", LARGE_BYTES);
         byte[] first = next();
         assertThat(first).hasSize(ReplicatedLog.ENTRY_BYTES_MAX);
@@ -172,7 +172,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void nothingIsSafeBeforeItIsCommitted() throws InterruptedException {
+    void writeIsNeitherSyncedNorInLocalWalBeforeCommit() throws InterruptedException {
         long position = leader.write(1, "a", 10);
         byte[] entry = next();
         assertThat(leader.log.synced()).isLessThan(position);
@@ -183,7 +183,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void aMissingEntryEndsTheLeadership() throws InterruptedException {
+    void leaderStepsDownOnGapInCommittedEntries() throws InterruptedException {
         List<Throwable> reasons = new ArrayList<>();
         leader.log.onStepDown(reasons::add);
         long first = leader.write(1, "a", 10);
@@ -203,7 +203,7 @@ final class ReplicatedLogTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 3})
-    void anEntryWhoseSequencesDoNotFollowIsIgnoredAsAWhole(long wrong) throws Exception {
+    void entryWithNonConsecutiveSequencesIsIgnoredEntirely(long wrong) throws Exception {
         agreeUntil(leader.write(1, "a", 10));
         long safe = leader.log.synced();
         byte[] entry = joined(misnumbered(2, 1), misnumbered(1, wrong));
@@ -225,7 +225,7 @@ final class ReplicatedLogTest {
         assertThat(follower.log.synced()).isEqualTo(position);
     }
 
-    /** The entry of a leader that executes an operation with any sequence. */
+    /** Returns a Raft entry whose operation has the given, possibly wrong, sequence number. */
     private byte[] misnumbered(int shard, long sequence) throws InterruptedException {
         int length = OperationCodec.encode(TestOperations.set("key", new byte[1]), leader.buffer.address());
         var _ = leader.log.append(shard, sequence, 1, leader.buffer.address(), length);
@@ -233,7 +233,7 @@ final class ReplicatedLogTest {
         return next();
     }
 
-    /** The first entry with the records of both. */
+    /** Returns the first entry with the records of the second appended. */
     private static byte[] joined(byte[] first, byte[] second) {
         int more = second.length - ReplicatedLog.HEADER_BYTES;
         return ByteBuffer.allocate(first.length + more)
@@ -243,7 +243,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void aMemberStopsIfItAloneHasIgnoredAnEntry() throws InterruptedException {
+    void followerFailsIfItMissedEntryThatLeaderApplied() throws InterruptedException {
         leader.write(1, "a", 10);
         leader.agree(TERM, next());
 
@@ -256,7 +256,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void nothingIsProposedAfterARefusal() throws InterruptedException {
+    void noEntryIsProposedAfterStepDown() throws InterruptedException {
         leader.write(1, "a", 10);
         next();
         leader.log.stepDown(new IOException("refused"));
@@ -267,7 +267,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void aMemberLeadsOnceBeforeItLoadsItsStateAgain() {
+    void becomingLeaderAgainWithoutStateReloadThrows() {
         assertThatThrownBy(() -> leader.log.becomeLeader(TERM + 1, proposed::add))
                 .isInstanceOf(IllegalStateException.class);
     }
@@ -284,7 +284,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void aReadNeedsABarrierThatBeganAfterIt() throws InterruptedException {
+    void readWaitsForBarrierProposedAfterTheRead() throws InterruptedException {
         long asked = leader.log.readBarrier();
         assertThat(asked).isPositive();
         byte[] proof = next();
@@ -299,7 +299,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void theLeaseEndsForGoodBeforeAnotherMemberIsAskedToLead() throws Exception {
+    void leadershipTransferDisablesLeaseReadsForRestOfTerm() throws Exception {
         agreeUntil(leader.write(1, "a", 10));
         FutureTask<Boolean> resigning = new FutureTask<>(() -> leader.log.prepareTransfer(20_000));
         Thread.startVirtualThread(resigning);
@@ -315,7 +315,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void aBarrierFromBeforeATransferProvesNoLaterLeadership() throws Exception {
+    void readBarrierFromBeforeTransferIsNotReusedInLaterTerm() throws Exception {
         try (Member member = new Member(3, true)) {
             member.log.becomeLeader(TERM, proposed::add);
             FutureTask<Boolean> resigning = new FutureTask<>(() -> member.log.prepareTransfer(20_000));

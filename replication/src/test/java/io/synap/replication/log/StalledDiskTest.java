@@ -10,14 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The log tells how long it has been waiting for a disk that hangs. */
+/** Tests that the WAL reports how long it has been waiting for a stalled disk. */
 final class StalledDiskTest {
 
     private final SimulatedFileStore files = new SimulatedFileStore();
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void anFsyncCountsUntilItEnds(FsyncPolicy policy) throws IOException {
+    void diskWaitTimeGrowsDuringStalledFsyncAndResetsAfterwards(FsyncPolicy policy) throws IOException {
         CompletableFuture<Boolean> fails = new CompletableFuture<>();
         try (TestNode node = new TestNode(files, policy, 1)) {
             files.failSyncs(path -> Thread.currentThread().getName().matches("synap-log(-sync)?") && fails.join());

@@ -27,7 +27,7 @@ final class WalRingBufferTest {
     }
 
     @Test
-    void capacityEndsExactlyAtTheReserveOfRingAndDisk() {
+    void hasCapacityTurnsFalseAtRingOrDiskLimitMinusReserve() {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < 200; round++) {
             long disk = random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2048, CAPACITY);

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClusterQuorumRecoveryTest {
     private static final int SHARD = 1;
 
-    /** Such a value needs two entries. */
+    /** A value of this size spans two Raft entries. */
     private static final int LARGE_BYTES = 3 << 19;
 
     @TempDir
@@ -118,7 +118,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aBackupHasTheCompleteWritesOfTheTail() throws IOException {
+    void backupIncludesCompleteWritesFromUnappliedRaftLogTail() throws IOException {
         Path survivor = survivor("a");
 
         BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
@@ -132,7 +132,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aRestoreFromTheDirectoryOfAMemberDoesNotOmitTheTailSilently() throws IOException {
+    void restoreFromMemberDirectoryWithUnappliedRaftEntriesFails() throws IOException {
         Path survivor = survivor("a");
 
         assertThatThrownBy(() -> BackupRestorer.restore(
@@ -141,7 +141,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aSurvivorThatHasLostItsConfigurationIsNotRecoveredUnasked() throws IOException {
+    void recoveryWithoutRaftConfigurationRequiresAssumeDown() throws IOException {
         Path survivor = survivor("a");
         Files.write(RaftNode.folder(survivor, id(survivor)).resolve(RaftNode.CONFIGURATION_FILE), new byte[0]);
 
@@ -152,7 +152,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aTailThatLacksAnAcknowledgedEntryIsReported() throws IOException {
+    void backupIsMarkedIncompleteIfRaftLogLacksAcknowledgedEntry() throws IOException {
         Path survivor = survivor("a");
         RaftWatermark.store(RaftNode.folder(survivor, id(survivor)), new RaftWatermark.State(5, Long.MAX_VALUE, 0, 0));
 
@@ -163,7 +163,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aDamagedTailIsReportedAndUsedUpToTheDamage() throws IOException {
+    void backupUsesRaftLogUpToCorruptEntryAndWarns() throws IOException {
         Path survivor = survivor("a");
         Path file = RaftLogSegment.segmentsAfter(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1)
                 .getFirst();
@@ -179,7 +179,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void thePlanSaysWhatIsMissingAndKeepsTheMember() throws IOException {
+    void planReportsMissingEntriesWithoutModifyingSurvivor() throws IOException {
         Path survivor = survivor("a");
         MatchIndexes matchIndexes = new MatchIndexes();
         matchIndexes.acknowledge("b", 11);
@@ -249,7 +249,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void onlyALaterGenerationOfTheSameClusterFences() {
+    void onlyLaterGenerationOfSameClusterSupersedesGroupId() {
         Random random = new Random(1);
         RaftGroupId first = RaftGroupId.randomId();
         RaftGroupId second = FormerMemberFence.nextClusterId(first, random);

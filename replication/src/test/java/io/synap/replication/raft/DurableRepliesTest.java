@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member promises the others only what is on its disk. */
+/** Tests that a member's Raft replies acknowledge only state that is on its disk. */
 final class DurableRepliesTest {
 
     private final SimulatedFileStore files = new SimulatedFileStore();
@@ -39,7 +39,7 @@ final class DurableRepliesTest {
     }
 
     @Test
-    void entriesThatWaitForTheDiskAreNotConfirmed() {
+    void appendReplyDoesNotAcknowledgeUnflushedEntries() {
         assertThat(DurableRaftReplyInterceptor.limitToFlushed(confirms(9, 5), 9, 5)).isEqualTo(confirms(9, 5));
         AppendEntriesReplyProto reply = DurableRaftReplyInterceptor.limitToFlushed(confirms(9, 5), 7, 5);
         assertThat(reply.getResult()).isEqualTo(AppendResult.INCONSISTENCY);
@@ -47,7 +47,7 @@ final class DurableRepliesTest {
     }
 
     @Test
-    void aMemberReportsOnlyCommittedEntriesThatItsDiskHas() {
+    void reportedCommitIndexIsCappedAtFlushedIndex() {
         assertThat(DurableRaftReplyInterceptor.limitToFlushed(confirms(-1, 20), 7, 7)).isEqualTo(confirms(-1, 7));
     }
 
@@ -69,7 +69,7 @@ final class DurableRepliesTest {
 
     @ParameterizedTest
     @CsvSource({"1001, 21", "1000, 2001"})
-    void aFolderIsSyncedUntilAFurtherChangeWouldGiveItAnotherTime(long time, long tick) throws IOException {
+    void directoryIsResyncedUntilMtimeGranularityHasElapsed(long time, long tick) throws IOException {
         RaftDirectorySyncer folder = open();
         for (int change = 1; change <= 2; change++) {
             Files.setLastModifiedTime(current(), FileTime.fromMillis(time * change));
@@ -83,7 +83,7 @@ final class DurableRepliesTest {
     }
 
     @Test
-    void aFailedSyncDoesNotCount() throws IOException {
+    void failedDirectorySyncIsRetriedOnNextCall() throws IOException {
         RaftDirectorySyncer folder = open();
         assertThatCode(folder::sync).doesNotThrowAnyException();
         files.failSyncs(path -> true);

@@ -86,7 +86,7 @@ final class EarlyElectionTest {
 
     /** Behind a firewall that rejects the members, the leader still serves reads. */
     @Test
-    void refusedConnectionsElectALeaderThatWaitsForTheLease() throws Exception {
+    void refusedConnectionsTriggerElectionAndWinnerWaitsOutOldLease() throws Exception {
         AtomicInteger checks = new AtomicInteger();
         first.election.enableWhen(() -> checks.incrementAndGet() < 0);
         breakStream(last);
@@ -104,7 +104,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void memberWithABadDiskLetsAnotherOneWinTheTie() throws Exception {
+    void memberWithBadDiskYieldsElectionToEquallyCurrentPeer() throws Exception {
         first.election.declineCandidacyWhen(() -> true);
 
         breakStream(last);
@@ -114,7 +114,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void silenceElectsTheNewestLog() throws Exception {
+    void missedHeartbeatsElectFollowerWithNewestLog() throws Exception {
         last.guarded.appendEntriesAsync(last.append(LEADER, 1, FIRST, ENTRY)).get();
 
         awaitTrue(() -> {
@@ -127,7 +127,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void aBrokenLinkAndAPausedFollowerDoNotDeposeTheLeader() throws Exception {
+    void brokenLinkAndPausedFollowerTriggerNoElection() throws Exception {
         last.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
         breakStream(first);
         awaitTrue(() -> first.election.suspicion().getSuspects());
@@ -144,7 +144,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void theTimeOfAnFsyncIsNotHeldAgainstTheLeader() throws Exception {
+    void followerStopsSuspectingLeaderWhenOwnSlowFsyncCompletes() throws Exception {
         first.disk = new CompletableFuture<>();
         var reply = first.guarded.appendEntriesAsync(first.append(LEADER, 1, FIRST, ENTRY));
         awaitTrue(() -> {
@@ -170,7 +170,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void onlyTheTermAfterATransferSkipsTheLease() throws Exception {
+    void leaseWaitIsSkippedOnlyInTermAfterLeadershipTransfer() throws Exception {
         last.guarded.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(last.header(LEADER))
                 .setLeaderLastEntry(FIRST.toProto())

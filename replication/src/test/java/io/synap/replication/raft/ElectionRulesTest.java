@@ -27,7 +27,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void anIdleLeaderMayMissOneHeartbeat() {
+    void leaderIsSuspectedAfter1200MillisWithoutAppend() {
         run(1_199);
         assertThat(detector.suspectsLeader()).isFalse();
         run(1);
@@ -37,7 +37,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void aPauseOfTheFollowerIsNoSilence() {
+    void followerPauseDoesNotCountTowardsLeaderTimeout() {
         run(500);
         nanos += TimeUnit.MINUTES.toNanos(1);
         assertThat(detector.isOverdue()).isFalse();
@@ -48,7 +48,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void neitherAClosedStreamNorARefusalBeforeTheLastAppendIsASuspicion() {
+    void closedStreamOrStaleConnectionRefusalDoesNotMakeLeaderSuspect() {
         detector.onStreamClosed();
         assertThat(detector.suspectsLeader()).isFalse();
         long before = detector.appendCount();
@@ -58,7 +58,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void aMajorityOfAllVotersMustSuspectInTheSameTerm() {
+    void candidacyRequiresMajorityToSuspectLeaderInSameTerm() {
         assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of(), 2)).isFalse();
         assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of("b", SUSPECTS), 5))
                 .isFalse();
@@ -70,7 +70,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void aRestartedMemberAssumesALeaseFromItsStart() {
+    void restartedMemberWaitsOutFullLeaderLease() {
         nanos = TimeUnit.DAYS.toNanos(1);
         assertThat(new FormerLeaderLease(() -> nanos).remainingNanos(7)).isGreaterThan(ReplicatedLog.LEASE_NANOS_MAX);
     }

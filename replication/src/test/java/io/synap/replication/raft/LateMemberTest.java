@@ -123,7 +123,7 @@ final class LateMemberTest extends NoOpRoleListener {
     }
 
     @Test
-    void aClientIsKeptUntilItsCallFailsOrTheMembersChange() throws IOException {
+    void raftClientIsCachedUntilRpcFailsOrMembershipChanges() throws IOException {
         assertThat(group.clusterIds("a")).containsOnlyKeys("c");
         RaftClient first = call(client -> client);
         assertThat(call(client -> client)).isSameAs(first);

@@ -8,12 +8,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** When a leader steps down. */
+/** Tests the conditions under which a stalled leader steps down. */
 final class LeaderStallWatchdogTest {
 
     private final LeaderStallWatchdog readiness = new LeaderStallWatchdog();
 
-    /** The first second with a reason; 0 if a minute has none. */
+    /**
+     * Returns the first second in which the check gives a reason to step down, or 0 if it gives none within a minute.
+     */
     private static int first(IntFunction<@Nullable String> check) {
         return IntStream.rangeClosed(1, 60)
                 .filter(second -> check.apply(second) != null)
@@ -30,18 +32,18 @@ final class LeaderStallWatchdogTest {
     }
 
     @Test
-    void fiveSecondsAfterItsDiskHasStalled() {
+    void leaderStepsDownFiveSecondsAfterDiskStalls() {
         assertThat(first(second -> readiness.tick(true, Math.min(second, 20), true)))
                 .isEqualTo(25);
     }
 
     @Test
-    void tenSecondsAfterItsElectionIfItIsNotReady() {
+    void unreadyLeaderStepsDownTenSecondsAfterElection() {
         assertThat(first(second -> readiness.tick(false, second, true))).isEqualTo(10);
     }
 
     @Test
-    void notWhileItMakesProgressOrWaitsForTheOthers() {
+    void leaderDoesNotStepDownWhileProgressingOrWaitingForFollowers() {
         assertThat(first(second -> readiness.tick(true, second / 4, true)))
                 .isZero();
         assertThat(first(second -> readiness.tick(true, 7, false))).isZero();

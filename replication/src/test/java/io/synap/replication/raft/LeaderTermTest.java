@@ -85,7 +85,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void aRefusedEntryEndsTheTerm() throws Exception {
+    void rejectedProposalMakesLeaderStepDown() throws Exception {
         InProcessRaftMember leader = awaitLeader(0);
         // It has not noticed that another member leads.
         InProcessRaftMember former = next(leader);
@@ -99,7 +99,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void aSuccessfulReplyCommitsNothing() throws Exception {
+    void staleTermProposalIsNotAppliedDespiteSuccessfulRaftReply() throws Exception {
         InProcessRaftMember leader = awaitLeader(0);
         // It was elected again after it had executed the operation, so the entry is taken, and ignored by all.
         leader.log.becomeLeader(leader.term - 1, leader.consensus);
@@ -121,9 +121,9 @@ final class LeaderTermTest {
         }
     }
 
-    /** Members remember the replies to a client, and would give them for other entries with the same numbers. */
+    /** Members cache their replies to a client, and would return them for other entries with the same call ids. */
     @Test
-    void theEntriesOfALeaderAreNotTakenForThoseOfTheOneBefore() throws Exception {
+    void proposalsOfNewLeaderAreNotDeduplicatedAgainstPreviousLeader() throws Exception {
         InProcessRaftMember first = awaitLeader(0);
         long term = first.term;
         first.log.becomeLeader(term, first.consensus);
@@ -174,7 +174,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void noVoteCountsBeforeItsFolderIsSynced() throws Exception {
+    void noVoteCountsBeforeRaftDirectoryIsSynced() throws Exception {
         InProcessRaftMember first = awaitLeader(0);
         long term = first.term;
         first.log.becomeLeader(term, first.consensus);

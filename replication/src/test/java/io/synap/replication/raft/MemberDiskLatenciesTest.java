@@ -38,7 +38,7 @@ final class MemberDiskLatenciesTest {
     private int ticksPerEntry = 1;
     private long now;
 
-    /** Returns whether the leader would have handed over at any of these ticks. */
+    /** Returns whether the leader would have transferred leadership at any of these ticks. */
     private boolean run(int ticks, int ownTicks, int bTicks, int cTicks) {
         boolean handsOver = false;
         for (int i = 0; i < ticks; i++) {
@@ -52,7 +52,7 @@ final class MemberDiskLatenciesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {5, SLOW, HUNG})
-    void idleLeaderWithTheOnlySlowDiskHandsOver(int flushTicks) {
+    void idleLeaderWithOnlySlowDiskTransfersLeadership(int flushTicks) {
         ticksPerEntry = 9;
         assertThat(run(100, FAST, FAST, FAST)).isFalse();
 
@@ -64,7 +64,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void singleSlowFlushesCauseNoHandover() {
+    void isolatedSlowFlushesCauseNoLeadershipTransfer() {
         for (int i = 0; i < 10; i++) {
             assertThat(run(60, FAST, FAST, FAST)).isFalse();
             assertThat(run(20, HUNG, FAST, FAST)).isFalse();
@@ -72,7 +72,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void equallySlowDisksCauseNoHandoverAlthoughTheLeaderIsSlowFirstAndLast() {
+    void equallySlowDisksCauseNoLeadershipTransfer() {
         assertThat(run(100, FAST, FAST, FAST)).isFalse();
         assertThat(run(10, SLOW, FAST, FAST)).isFalse();
         assertThat(run(1_000, SLOW, SLOW - 1, SLOW - 4)).isFalse();
@@ -81,7 +81,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void electedMemberMeasuresItsFollowersBeforeItTrustsThem() {
+    void newLeaderDoesNotTreatUnmeasuredFollowersAsFast() {
         while (++now < 100) {
             latencies.tick(now, own.tick(now, SLOW), Map.of());
         }
@@ -93,7 +93,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void oneFastFollowerIsNoQuorum() {
+    void singleFastFollowerCausesNoLeadershipTransfer() {
         assertThat(run(200, SLOW, FAST, HUNG)).isFalse();
 
         assertThat(latencies.isFast("b")).isTrue();
@@ -102,7 +102,7 @@ final class MemberDiskLatenciesTest {
 
     /** A leader that is short of CPU finds an unflushed entry at each of its rare ticks, however long they are apart. */
     @Test
-    void starvedLeaderDoesNotHandOver() {
+    void cpuStarvedLeaderDoesNotTransferLeadership() {
         for (long last = 1; last < 200; last++) {
             latencies.tick(last, last - 2, Map.of("b", last, "c", last));
             assertThat(latencies.fasterQuorum()).isEmpty();
@@ -110,7 +110,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void truncatedEntryIsNotWaitedFor() {
+    void truncatedEntryDoesNotCountTowardsFlushLatency() {
         latencies.tick(9, 5, Map.of());
         for (int i = 0; i < 100; i++) {
             latencies.tick(6, 6, Map.of());

@@ -53,7 +53,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void aFullSyncCountsOnlyForItsClusterAndUntilThePromotion() throws IOException {
+    void fullSyncMarkerIsValidOnlyForSameClusterUntilPromotion() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         assertThat(member.needsFullSync("own")).isTrue();
         MemberStateMachine.markSynced(new DiskFileStore(), folder, "own");
@@ -83,7 +83,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void aRemovalDuringTheJoinIsKept() throws IOException {
+    void removalDuringJoinLeavesMemberRejected() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         member.startCatchUp(member::onRemoved);
         assertThat(member.state()).isEqualTo(State.REJECTED);

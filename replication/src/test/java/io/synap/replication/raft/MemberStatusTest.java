@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What members tell each other, also if one has a later version. */
+/** Tests the status that members exchange, including between different versions. */
 final class MemberStatusTest {
     private static final MemberCapabilities capabilities = new MemberCapabilities(
             "1.2.3", 4, 3, Map.of("limits.a", "1kb", "memory.max", "1000mb", "rate_limit.b", "[x y, z]"));
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anotherMemberReadsIt(boolean hasPlace) {
+    void statusSurvivesSerializationRoundTrip(boolean hasPlace) {
         MemberStatus memberStatus = new MemberStatus(
                 new ClientPorts(1, 2),
                 "pass",
@@ -48,7 +48,7 @@ final class MemberStatusTest {
     }
 
     @Test
-    void limitsAreComparedWithTheLeader() {
+    void differencesListsLimitsThatDeviateFromLeader() {
         MemberCapabilities leader = new MemberCapabilities(
                 "1.2.3", 4, 3, Map.of("limits.a", "2kb", "memory.max", "1050mb", "limits.c", "1"));
         assertThat(capabilities.differences(leader)).containsExactly("limits.a: 1kb instead of 2kb");

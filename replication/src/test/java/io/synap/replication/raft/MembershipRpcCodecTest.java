@@ -98,14 +98,14 @@ final class MembershipRpcCodecTest {
 
     @ParameterizedTest
     @MethodSource({"rpcs", "statusRpcs"})
-    void aReleasedCallerGetsText(Rpc rpc) {
+    void legacyTextRequestGetsTextResponse(Rpc rpc) {
         assertThat(serve(rpc, ByteString.copyFromUtf8(rpc.requestText())).toStringUtf8())
                 .isEqualTo(rpc.responseText());
     }
 
     @ParameterizedTest
     @MethodSource("rpcs")
-    void aReleasedMemberGetsTheTextOnce(Rpc rpc) throws IOException {
+    void callToLegacyMemberFallsBackToSingleTextRequest(Rpc rpc) throws IOException {
         List<String> received = new ArrayList<>();
         MembershipRpcCodec.RpcChannel member = request -> {
             received.add(request.toStringUtf8());
@@ -117,13 +117,13 @@ final class MembershipRpcCodecTest {
 
     @ParameterizedTest
     @MethodSource("statusRpcs")
-    void theStatusOfAReleasedMemberIsRead(Rpc rpc) throws IOException {
+    void textStatusOfLegacyMemberIsParsed(Rpc rpc) throws IOException {
         assertThat(MembershipRpcCodec.call(_ -> ByteString.copyFromUtf8(rpc.responseText()), rpc.request()))
                 .isEqualTo(rpc.response());
     }
 
     @Test
-    void theFirstReleaseRequiresNoTokenAndChoosesNoSuccessor() throws IOException {
+    void firstReleaseResponseDecodesWithoutTokenFlagOrTransferResult() throws IOException {
         MembershipRpcCodec.RpcChannel member = _ -> ByteString.copyFromUtf8(FIRST_STATUS);
         assertThat(MembershipRpcCodec.call(member, MembershipRpcCodec.STATUS_REQUEST))
                 .isEqualTo(status(false, null));
@@ -132,7 +132,7 @@ final class MembershipRpcCodecTest {
     }
 
     @Test
-    void anUnknownRpcHasNoResultAndATruncatedOneFails() {
+    void unknownRpcReturnsEmptyResponseAndTruncatedRpcFails() {
         MembershipRpcHandler handler = new MembershipRpcHandler(new NoOpRoleListener(), _ -> {
             throw new AssertionError("no status is requested");
         });

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three Ratis servers without periodic heartbeats, so that nothing makes up for a lost signal or an unsent commit index. */
+/** Runs three Ratis servers without periodic heartbeats, which would mask a lost signal or an unsent commit index. */
 @Tag("ci")
 final class RaftLogAppenderTest {
     private final RaftGroupId id = RaftGroupId.randomId();
@@ -38,7 +38,7 @@ final class RaftLogAppenderTest {
     }
 
     @Test
-    void followersLearnACommitThatNoEntryFollows(@TempDir Path folder) throws Exception {
+    void commitIndexReachesFollowersWithoutFurtherEntries(@TempDir Path folder) throws Exception {
         List<ClusterMember> members = InProcessRaftMember.threeOnFreePorts();
         RaftLog first = start(folder, members, 0, "h").getRaftLog();
         RaftLog second = start(folder, members, 1, "h").getRaftLog();

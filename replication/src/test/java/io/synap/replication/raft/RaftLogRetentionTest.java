@@ -17,7 +17,7 @@ import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is purged of a log with 150,000 entries. */
+/** Tests the purge index of a Raft log with 150,000 entries. */
 final class RaftLogRetentionTest {
     private static final long LAST = 150_000;
     private static final List<RaftPeer> MEMBERS = List.of(
@@ -45,12 +45,12 @@ final class RaftLogRetentionTest {
     }
 
     @Test
-    void littleIsKeptWhileAllMembersAreCurrent() {
+    void onlyLastSegmentIsRetainedWhenNoMemberLags() {
         assertThat(purgeIndex(false, LAST, LAST)).isEqualTo(140_000);
     }
 
     @Test
-    void aLaggingMemberKeepsItsLastEntryUpToTheLimit() {
+    void entriesForLaggingMemberAreRetainedUpToLimit() {
         assertThat(purgeIndex(false, LAST, 80_000)).isEqualTo(79_999);
         assertThat(purgeIndex(false, LAST, 5)).isEqualTo(50_000);
     }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Ratis writes and reads the files; the test changes them as a process that ends, or a disk, would. */
+/** Ratis writes and reads the segment files; the test corrupts them as a crash or a faulty disk would. */
 final class RaftLogSegmentTest {
     private static final int ENTRIES = 3;
     private static final int LARGEST = (1 << 20) + 16;
@@ -40,10 +40,10 @@ final class RaftLogSegmentTest {
     Path folder;
 
     private Path file;
-    /** Whether the entries contain nothing else. */
+    /** Whether the entry payloads contain only zeros. */
     private boolean zeros;
 
-    /** Where each entry ends. */
+    /** The end offset of each entry. */
     private final List<Integer> ends = new ArrayList<>();
 
     @BeforeEach
@@ -92,7 +92,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void theLogBeginsWithItsOldestFile() throws IOException {
+    void firstIndexComesFromOldestSegmentFile() throws IOException {
         Path open = Files.move(file, file.resolveSibling("log_inprogress_100"));
         assertThat(RaftLogSegment.firstIndex(folder)).isEqualTo(100);
         Path closed = Files.createFile(file.resolveSibling("log_20-99"));
@@ -103,7 +103,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void theEndOfAFileWithLargeEntriesCanBeRead() throws IOException {
+    void repairKeepsIntactSegmentWithLargeEntriesReadable() throws IOException {
         long size = Files.size(file);
         RaftLogSegment.repair(folder, -1);
         assertThat(Files.size(file)).isEqualTo(size);
@@ -112,7 +112,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 4_096, 65_536, OTHERS})
-    void anEntryThatWasNotWrittenToItsEndIsRemoved(int written) throws IOException {
+    void repairTruncatesPartiallyWrittenEntry(int written) throws IOException {
         int last = ends.get(ENTRIES - 2);
         damage(last + written, ends.getLast(), 0);
         RaftLogSegment.repair(folder, -1);
@@ -121,7 +121,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void anEntryWhoseBeginningWasNotWrittenIsRemoved() throws IOException {
+    void repairTruncatesLastEntryWithUnwrittenStart() throws IOException {
         int last = ends.get(ENTRIES - 2);
         damage(last, last + 8_192, 0);
         RaftLogSegment.repair(folder, -1);
@@ -129,7 +129,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void anEntryThatChangedIsNotRemoved() throws IOException {
+    void repairFailsOnCorruptEntryInsteadOfTruncating() throws IOException {
         damage(ends.getFirst() + 10_000, ends.getFirst() + 10_001, 99);
         assertThatThrownBy(() -> RaftLogSegment.repair(folder, -1))
                 .isInstanceOf(CorruptDataException.class)
@@ -138,7 +138,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 5_000, OTHERS - 1})
-    void aFlippedBitIsNotTakenForAnIncompleteEntryWhateverItContains(int at) throws IOException {
+    void bitFlipIsNotMistakenForTornWrite(int at) throws IOException {
         zeros = true;
         write();
         byte[] bytes = Files.readAllBytes(file);
@@ -149,7 +149,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void filesAreOldWhenEnoughBytesOrEntriesFollow() throws IOException {
+    void segmentIsPurgeableWhenEnoughBytesOrEntriesFollow() throws IOException {
         for (String name : List.of("log_0-9", "log_10-19", "log_20-29", "log_30-99")) {
             Files.write(file.resolveSibling(name), new byte[100]);
         }
@@ -160,7 +160,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void onlyAnEntryThatWasNotAppliedCanBeIncomplete() throws IOException {
+    void tornEntryIsTruncatedOnlyIfNotYetApplied() throws IOException {
         damage(ends.getFirst() + 10_000, ends.getFirst() + 14_096, 0);
         assertThatThrownBy(() -> RaftLogSegment.repair(folder, 1)).isInstanceOf(CorruptDataException.class);
         RaftLogSegment.repair(folder, 0);
@@ -168,7 +168,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void entriesBeforeACopyAreRemovedIfTheNextOneIsMissing() throws IOException {
+    void repairDeletesLogThatEndsBeforeAppliedIndex() throws IOException {
         assertThat(RaftLogSegment.repair(folder, -1)).isEqualTo(ENTRIES - 1);
         RaftLogSegment.repair(folder, ENTRIES - 1);
         assertThat(read()).isEqualTo(ENTRIES);
@@ -178,7 +178,7 @@ final class RaftLogSegmentTest {
 
     /** After a failed sync the file looks complete, but another sync alone would store nothing. */
     @Test
-    void entriesThatMayNotBeOnTheDiskAreWrittenAgain() throws IOException {
+    void repairRewritesPossiblyUnsyncedEntries() throws IOException {
         byte[] before = Files.readAllBytes(file);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
         assertThat(RaftLogSegment.repair(folder, -1)).isEqualTo(ENTRIES - 1);
@@ -241,7 +241,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, false", "1, 2, true", "3, 4, true", "4, 4, false"})
-    void aLogContinuesAnEntryWithoutAGapOrAConflict(long term, long index, boolean continues) throws IOException {
+    void logContinuesFromEntryOnlyWithoutGapOrTermConflict(long term, long index, boolean continues) throws IOException {
         writeTerms(1, 3, 5);
         Files.delete(file.resolveSibling("log_0-2"));
         assertThat(RaftLogSegment.continuesAfter(folder, new AppliedIndex(term, index, 0, 0, null)))
@@ -249,7 +249,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void anInterruptedDeletionIsRepeated() throws IOException {
+    void nextRepairCompletesInterruptedSegmentDeletion() throws IOException {
         writeTerms(1, 3, 5);
         FileStore failing = (FileStore)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, _, _) -> {

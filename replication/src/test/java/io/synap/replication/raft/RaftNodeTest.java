@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class RaftNodeTest {
     @Test
-    void noClusterIsBootstrappedOnOtherData() throws IOException {
+    void bootstrapRejectsDirectoryWithStandaloneData() throws IOException {
         try (TestNode node = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1);
                 ReplicatedLog log = new ReplicatedLog(node.log(), WalOptions.empty(), ShardSequenceVector.ZERO, 0)) {
             node.set(1, "key", new byte[1]);
@@ -36,7 +36,7 @@ final class RaftNodeTest {
     }
 
     @Test
-    void aPortThatIsInUseIsReported(@TempDir Path folder) throws IOException {
+    void portInUseErrorNamesAddressAndSetting(@TempDir Path folder) throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1);
                 ReplicatedLog log = new ReplicatedLog(node.log(), WalOptions.empty(), ShardSequenceVector.ZERO, 0)) {

@@ -19,7 +19,7 @@ class RaftSimulationTest {
     private static final int FLIPS = 20;
 
     @Test
-    void membersAgreeAndNothingThatWasShownIsGone() {
+    void membersConvergeAndNoClientVisibleWriteIsLost() {
         int[] totals = new int[3];
         SeededTestRunner.run(SEEDS, seed -> {
             try (RaftSimulation simulation = new RaftSimulation(seed)) {
@@ -37,7 +37,7 @@ class RaftSimulationTest {
     }
 
     @Test
-    void memberWhoseMemoryHasChangedIsFound() {
+    void consistencyCheckDetectsBitFlipInFollowerMemory() {
         int[] found = new int[1];
         SeededTestRunner.run(FLIPS, seed -> {
             try (RaftSimulation simulation = new RaftSimulation(seed)) {
@@ -55,7 +55,7 @@ class RaftSimulationTest {
         assertThat(found[0]).as("differences").isPositive();
     }
 
-    /** Changes a bit of a value, and returns its shard; none if there is no value. */
+    /** Flips a bit of a stored value and returns its shard, or an empty set if there is no value. */
     private static Set<Integer> flipBit(StorageEngine engine) {
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             long entry = engine.shard(shard).scanner().random(1, 0);

@@ -39,7 +39,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What Ratis is told about a member's data, and what it does with entries. */
+/** Tests how the state machine applies entries and which checkpoints it reports to Ratis. */
 final class RaftStateMachineTest {
     private static final long TERM = 2;
     private static final int LARGE_BYTES = 2 << 20;
@@ -109,14 +109,14 @@ final class RaftStateMachineTest {
         }
     }
 
-    /** Gives the next entry to the member. */
+    /** Applies the next proposed entry on the member. */
     private void apply() throws InterruptedException {
         byte[] entry = Objects.requireNonNull(proposed.poll(20, TimeUnit.SECONDS));
         var _ = state.applyTransaction(SimulatedMember.transaction(state, TERM, ++index, entry));
     }
 
     @Test
-    void theAppliedIndexLiesBeforeAnUnfinishedRecord() throws Exception {
+    void checkpointIndexStopsBeforePartiallyAppliedRecord() throws Exception {
         assertThat(state.checkpoint()).isNegative();
         write(1, 10);
         apply();
@@ -133,7 +133,7 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void entriesAreAppliedDuringACheckpointAndClosingWaitsForIt() throws Exception {
+    void runningCheckpointBlocksCloseButNotApply() throws Exception {
         mayCheckpoint = new CompletableFuture<>();
         while (index < 2_048) {
             applyEmpty();
@@ -157,7 +157,7 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void aCheckpointExcludesWhatIsAppliedDuringItsFsync() throws Exception {
+    void checkpointExcludesEntriesAppliedDuringItsFsync() throws Exception {
         write(1, 10);
         apply();
         FutureTask<Long> checkpoint = new FutureTask<>(state::checkpoint);
@@ -180,7 +180,7 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void aBackupBelongsToNoCluster() throws Exception {
+    void backupAndRestoreOmitRaftAppliedIndex() throws Exception {
         write(1, 10);
         apply();
         assertThat(state.checkpoint()).isEqualTo(1);
@@ -194,14 +194,14 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void whatDoesNotFitStopsTheMember() {
+    void applyFailureIsReportedToRoleListener() {
         write(2, 10);
         assertThatThrownBy(this::apply).hasMessage("it does not fit");
         assertThat(told).containsExactly("failed: it does not fit");
     }
 
     @Test
-    void aMemberThatIsTooFarBehindCopiesTheLeader() {
+    void installSnapshotNotificationRequestsFullSyncFromLeader() {
         ServerRpcProto leaderInfo = ServerRpcProto.newBuilder()
                 .setId(RaftPeerProto.newBuilder()
                         .setId(new ClusterMember("b", "localhost:1").id().toByteString()))

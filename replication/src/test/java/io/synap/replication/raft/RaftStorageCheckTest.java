@@ -87,14 +87,14 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void theOnlyMemberRecoversFromATornWriteByItself() throws IOException {
+    void singleMemberRecoversFromTornWriteWithoutVoteRestriction() throws IOException {
         assertThat(check()).isEqualTo(LAST);
         assertThat(folder.resolve(TornTailGuard.NAME)).doesNotExist();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {CLOSED, OPEN, "raft-meta.conf"})
-    void damageAtAnyByteIsFound(String name) throws IOException {
+    void corruptionAtAnyByteIsDetected(String name) throws IOException {
         byte[] intact = Files.readAllBytes(file(name));
         for (int at = 0; at < intact.length; at++) {
             byte[] truncated = Arrays.copyOf(intact, at);
@@ -110,7 +110,7 @@ final class RaftStorageCheckTest {
 
     @ParameterizedTest
     @ValueSource(strings = {CLOSED, OPEN, "raft-meta", "raft-meta.conf"})
-    void anEmptyOrMissingFileIsFound(String name) throws IOException {
+    void emptyOrMissingRaftFileIsDetected(String name) throws IOException {
         assertRefused(name, new byte[0], "empty");
         Files.delete(file(name));
         assertThatThrownBy(this::check).isInstanceOf(CorruptDataException.class);
@@ -118,13 +118,13 @@ final class RaftStorageCheckTest {
 
     @ParameterizedTest
     @CsvSource({"term=2, term=0", "term=2, term=r", "votedFor=a, votedFor=c", "votedFor=.*, votedFor="})
-    void aChangedVoteIsFound(String stored, String changed) throws IOException {
+    void corruptTermOrVoteIsDetected(String stored, String changed) throws IOException {
         Files.writeString(file("raft-meta"), Files.readString(file("raft-meta")).replaceFirst(stored, changed));
         assertThatThrownBy(this::check).isInstanceOf(CorruptDataException.class);
     }
 
     @Test
-    void aTornTailIsRemovedAndRestrictsTheVoteAfterFurtherStarts() throws IOException {
+    void tornTailIsTruncatedAndRestrictsVotingAcrossRestarts() throws IOException {
         Files.write(file(OPEN), TORN_ENTRY, StandardOpenOption.APPEND);
         for (int start = 0; start < 2; start++) {
             assertThat(check()).isEqualTo(LAST);
@@ -133,7 +133,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void aWatermarkThatIsOutdatedDamagedOrMissingRefusesNothing() throws IOException {
+    void staleCorruptOrMissingWatermarkDoesNotFailCheck() throws IOException {
         RaftWatermark.store(folder, new RaftWatermark.State(1, 2, 0, 1));
         assertThat(check()).isEqualTo(LAST);
         Files.write(folder.resolve(RaftWatermark.NAME), TORN_ENTRY);
@@ -143,7 +143,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void entriesThatWereTruncatedDuringADowngradeAreNotMissed() throws IOException {
+    void entriesTruncatedDuringDowngradeAreNotReportedMissing() throws IOException {
         RaftWatermark.store(folder, new RaftWatermark.State(LAST + 3, 1, 0, 0));
         for (int start = 0; start < 2; start++) {
             assertThat(check()).isEqualTo(LAST);
@@ -152,7 +152,7 @@ final class RaftStorageCheckTest {
 
     @ParameterizedTest
     @CsvSource({"1, a", "2, ''"})
-    void anEarlierVoteDoesNotReplaceTheRecordedOne(long term, String member) throws IOException {
+    void olderVoteDoesNotOverwriteRecordedVote(long term, String member) throws IOException {
         RaftWatermark.State recorded = RaftWatermark.read(folder);
         try (RaftWatermark watermark = new RaftWatermark(folder)) {
             watermark.recordVote(RaftStorageMetadata.valueOf(term, RaftPeerId.valueOf(member)));
@@ -170,7 +170,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void aTornTailAfterEntriesThatAFullSyncHasReplacedRestrictsTheVote() throws IOException {
+    void tornTailRestrictsVotingEvenAfterFullSync() throws IOException {
         Files.write(file(OPEN), TORN_ENTRY, StandardOpenOption.APPEND);
 
         assertThat(RaftStorageCheck.verifyAndRepair(new DiskFileStore(), folder, new AppliedIndex(2, 2, 0, 0, null)))
@@ -179,7 +179,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void entriesThatAFullSyncHasReplacedAreNotMissed() throws IOException {
+    void entriesReplacedByFullSyncAreNotReportedMissing() throws IOException {
         AppliedIndex synced = new AppliedIndex(3, LAST - 1, 0, 0, null);
         for (int start = 0; start < 2; start++) {
             assertThat(RaftStorageCheck.verifyAndRepair(new DiskFileStore(), folder, synced))
@@ -188,7 +188,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void truncatedEntriesAreNotMissedAfterALateReplyToTheFormerLeader() throws IOException {
+    void lateReplyToFormerLeaderDoesNotAdvanceWatermarkPastTruncation() throws IOException {
         try (RaftWatermark watermark = new RaftWatermark(folder)) {
             watermark.truncate(3, 3);
             watermark.advance(2, LAST);

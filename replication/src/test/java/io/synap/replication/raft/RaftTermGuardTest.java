@@ -61,7 +61,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void itDoesNotLeadTheTermOfAnInconsistentAppend() throws Exception {
+    void lateElectionCannotWinTermAdoptedFromInconsistentAppend() throws Exception {
         var _ = receive(() -> guarded.appendEntriesAsync(member.append(RIVAL, 2, UNKNOWN_ENTRY))
                 .get());
 
@@ -73,7 +73,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void aMemberLeadsOnceItHasEnded() throws Exception {
+    void memberMayLeadOnceLateElectionThreadHasEnded() throws Exception {
         Future<?> vote = receive(() -> guarded.requestVote(member.vote(2, UNKNOWN_ENTRY)));
 
         // The RPC cannot end before the check waits for it.
@@ -87,7 +87,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void aVoteThatItOverwritesIsNotGranted() throws Exception {
+    void voteOverwrittenByLateElectionFailsAndRestartsMember() throws Exception {
         Future<?> vote = receive(() -> guarded.requestVote(member.vote(2, UNKNOWN_ENTRY)));
 
         member.log().persistMetadata(RaftStorageMetadata.valueOf(1, member.ratis.getId()));

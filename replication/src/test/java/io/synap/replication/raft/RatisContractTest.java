@@ -78,7 +78,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void ratisAloneConfirmsAnEntryAfterItHasVotedForACandidateWithoutIt() throws Exception {
+    void unguardedRatisAcksEntryAfterVotingForCandidateThatLacksIt() throws Exception {
         Future<AppendEntriesReplyProto> append;
         try (var _ = member.log().readLock()) {
             append = heldAppend(member.ratis);
@@ -94,7 +94,7 @@ final class RatisContractTest {
 
     @Test
     @Tag("ci")
-    void nothingChangesTheTermOrTheRoleBetweenTheTermCheckAndTheAppend() throws Exception {
+    void guardBlocksTermAndRoleChangesBetweenTermCheckAndAppend() throws Exception {
         RaftServer guarded = member.guarded;
         List<Callable<?>> rpcs = List.of(
                 () -> guarded.requestVote(member.vote(2, FIRST)),
@@ -127,7 +127,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void anEntryCountsForVotesWhenTheAppendReturnsAndIsConfirmedWhenItIsOnDisk() throws Exception {
+    void appendedEntryAffectsVotesImmediatelyButIsAckedOnlyAfterFlush() throws Exception {
         member.disk = new CompletableFuture<>();
 
         var reply = member.ratis.appendEntriesAsync(member.append(LEADER, 1, FIRST, ENTRY));
@@ -144,7 +144,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void anAppendOfAnEarlierTermChangesNothing() throws Exception {
+    void appendWithStaleTermIsRejected() throws Exception {
         member.ratis.appendEntries(member.append(RIVAL, 2, FIRST, ENTRY));
 
         AppendEntriesReplyProto reply = member.ratis.appendEntries(member.append(LEADER, 1, FIRST, ENTRY));
@@ -154,7 +154,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void aRepeatedEntryIsNotConfirmedWhileTheOneThatItReplacesIsOnDisk() throws Exception {
+    void retriedEntryIsNotAckedWhileConflictingEntryIsStillOnDisk() throws Exception {
         member.ratis.appendEntries(member.append(LEADER, 1, FIRST, ENTRY));
         member.ratis.appendEntries(member.append(RIVAL, 2, FIRST));
         member.disk = new CompletableFuture<>();
@@ -214,7 +214,7 @@ final class RatisContractTest {
 
     /** The transport never calls the blocking form of the append, and a read index changes nothing. */
     @Test
-    void membersHaveNoFurtherRpcs() {
+    void ratisServerProtocolHasOnlyKnownRpcs() {
         assertThat(Stream.of(RaftServerProtocol.class, RaftServerAsynchronousProtocol.class)
                         .flatMap(each -> Stream.of(each.getMethods()))
                         .map(Method::getName))

@@ -24,7 +24,7 @@ final class SpareNodeRegistryTest {
     }
 
     @Test
-    void anotherServerReadsThem() {
+    void spareListSurvivesProtobufRoundTrip() {
         List<SpareNodeStatus> two = List.of(spare("a@host:1"), spare("b@[::1]:2"));
         assertThat(MembershipRpcCodec.fromProto(MembershipRpcCodec.toProto(two)))
                 .isEqualTo(two);
@@ -33,7 +33,7 @@ final class SpareNodeRegistryTest {
     }
 
     @Test
-    void aSilentSpareIsShownForAMinute() {
+    void spareWithoutHeartbeatsIsListedAsUnreachableForOneMinute() {
         spares.onHeartbeat(spare("a@host:1"), at(0));
         assertThat(spares.all(at(3))).extracting(SpareNodeStatus::reachable).containsExactly(true);
         assertThat(spares.all(at(4))).extracting(SpareNodeStatus::reachable).containsExactly(false);
@@ -41,7 +41,7 @@ final class SpareNodeRegistryTest {
     }
 
     @Test
-    void aNameIsFreeWhenItsServerIsSilent() {
+    void spareNameIsReusableOnlyAfterHeartbeatTimeout() {
         spares.onHeartbeat(spare("a@host:1"), at(0));
         spares.onHeartbeat(spare("a@host:2"), at(1));
         assertThat(spares.all(at(1))).containsExactly(spare("a@host:1"));
@@ -50,7 +50,7 @@ final class SpareNodeRegistryTest {
     }
 
     @Test
-    void theListIsBounded() {
+    void numberOfRegisteredSparesIsCapped() {
         for (int i = 0; i <= SpareNodeRegistry.COUNT_MAX; i++) {
             spares.onHeartbeat(spare("n" + i + "@host:1"), at(0));
         }

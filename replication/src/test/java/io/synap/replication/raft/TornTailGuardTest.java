@@ -31,7 +31,7 @@ final class TornTailGuardTest {
     Path folder;
 
     @Test
-    void aMemberVotesOnlyForTheBestLogOfAllUntilItHasCaughtUp() throws IOException {
+    void memberWithTornTailVotesOnlyForMostUpToDateLogUntilCaughtUp() throws IOException {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         ScriptedFollower member = new ScriptedFollower(folder.resolve("a"), false, RaftGroupId.randomId(), listed);
         ScriptedFollower rival = new ScriptedFollower(folder.resolve("c"), false, member.id, listed.reversed());
@@ -104,7 +104,10 @@ final class TornTailGuardTest {
         runAndWrite(listed, 2);
     }
 
-    /** Runs until all members have so many operations and vote freely. Returns the directories of their segments. */
+    /**
+     * Runs until all members have the given number of operations and no vote restriction. Returns their segment
+     * directories.
+     */
     private List<Path> runAndWrite(List<ClusterMember> listed, long operations) throws IOException {
         List<InProcessRaftMember> members = new ArrayList<>();
         try {

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a non-voting server is promoted. */
+/** Tests the conditions under which a non-voting server is promoted. */
 final class VoterPromotionTest {
     private static final int TEN_MINUTES = 600;
 
@@ -22,7 +22,7 @@ final class VoterPromotionTest {
         return new VoterPromotion(new DiskFileStore(), folder, spare, replaceSeconds);
     }
 
-    /** The voters n0, n1, …, which have been silent for so many seconds. */
+    /** Returns a status whose voters n0, n1, … have been unreachable for the given numbers of seconds. */
     private static ClusterStatus voters(int... silentSeconds) {
         List<ClusterStatus.MemberProgress> states = IntStream.range(0, silentSeconds.length)
                 .mapToObj(each -> new ClusterStatus.MemberProgress(
@@ -40,13 +40,13 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void atMostFiveVote() throws IOException {
+    void promotionStopsAtFiveVoters() throws IOException {
         assertThat(lost(promotion(false, 0), voters(0, 0, 0, 0))).contains("");
         assertThat(lost(promotion(false, 0), voters(0, 0, 0, 0, 0))).isEmpty();
     }
 
     @Test
-    void aSpareFillsNoVacancyButItsOwn() throws IOException {
+    void spareFillsVacancyOnlyWhenReturningAsFormerVoter() throws IOException {
         VoterPromotion promotion = promotion(true, TEN_MINUTES);
         assertThat(lost(promotion, voters(0, 0))).isEmpty();
         MemberStateMachine membership = new MemberStateMachine(promotion.files(), folder, false, null);
@@ -57,13 +57,13 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void aReplacedVoterDoesNotMakeTheNumberEven() throws IOException {
+    void replacedVoterIsNotPromotedIfVoterCountWouldBeEven() throws IOException {
         assertThat(promotion(false, 0).vacancy(voters(0, 0, 0), () -> true)).isEmpty();
         assertThat(promotion(false, 0).vacancy(voters(0, 0), () -> true)).isPresent();
     }
 
     @Test
-    void theVoterThatIsSilentForLongestIsReplacedAfterTheTime() throws IOException {
+    void longestUnreachableVoterIsReplacedAfterTimeout() throws IOException {
         assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 0, 599))).isEmpty();
         assertThat(lost(promotion(true, 1), voters(0, 0, 3))).isEmpty();
         assertThat(lost(promotion(true, 0), voters(0, 0, 9_999))).isEmpty();
@@ -73,13 +73,13 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void noVoterIsAddedWhileTheQuorumWouldNeedIt() throws IOException {
+    void promotionIsDeferredIfUnreachableVoterEndangersQuorum() throws IOException {
         assertThat(lost(promotion(false, 0), voters(0, 0, 30))).isEmpty();
         assertThat(lost(promotion(false, 0), voters(0))).contains("");
     }
 
     @Test
-    void nobodyIsReplacedUnlessTheOthersAreAMajority() throws IOException {
+    void voterIsReplacedOnlyIfReachableVotersFormMajority() throws IOException {
         assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 3, 600))).isEmpty();
         assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 0, 3, 600))).isEmpty();
     }

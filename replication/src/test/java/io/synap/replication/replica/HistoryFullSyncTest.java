@@ -126,7 +126,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void copyingTheFilesMayOutlastTheKeptLog() {
+    void fullSyncSucceedsIfWalIsTrimmedDuringHistoryTransfer() {
         List<HistoryFileId> runs = seal(8);
         pair.primary.log().holds().setBytesMax(1);
         pair.rate = 1 << 20;
@@ -144,7 +144,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void filesThatAreSealedMeanwhilePrecedeTheSnapshotToo() {
+    void filesSealedDuringTransferAreSentBeforeSnapshot() {
         List<HistoryFileId> runs = seal(6);
         pair.rate = 1 << 20;
         pair.runUntil(() -> !received().isEmpty());
@@ -159,7 +159,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void theFilesOfTheSnapshotAreHeldAndFollowIt() {
+    void filesReferencedBySnapshotAreRetainedUntilTransferred() {
         write(300);
         HistoryFileId late = sealJustBeforeTheSnapshot();
         pair.rate = 1 << 20;
@@ -176,7 +176,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aTransferResumesAfterACutAndARestart() throws IOException {
+    void transferResumesAfterDisconnectAndReplicaRestart() throws IOException {
         List<HistoryFileId> runs = seal(10);
         pair.rate = 1 << 20;
         pair.runUntil(() -> received().size() >= 3);
@@ -196,7 +196,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void theFilesOfEarlierDataAreDeletedAfterTheFullSync() {
+    void replicaDeletesStaleHistoryFilesAfterFullSync() {
         HistoryFileId earlier = add(target());
         pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
         reclaim(pair.replica);
@@ -251,7 +251,7 @@ class HistoryFullSyncTest {
 
     @Test
     @Tag("nightly")
-    void aPowerCutAtAnyWriteLeavesTheEarlierDataOrACopyWithAllFiles() throws IOException {
+    void powerLossDuringFullSyncLeavesOldDataOrCompleteCopy() throws IOException {
         boolean interrupted = true;
         for (int writes = 0; interrupted; writes++) {
             pair.close();
@@ -272,7 +272,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aReplicaAppliesNothingWhileTooMuchIsUnwritten() {
+    void replicaPausesReplayAtUnwrittenHistoryBytesLimit() {
         awaitCopyWith(List.of());
         int bytes = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
         target().add(HistoryFileId.random(pair.random), bytes, address -> RawMemory.fill(address, bytes, (byte) 0));
@@ -288,7 +288,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void anEarlierVersionGetsAFullSyncOnlyBelowTheLevelOfHistory() throws IOException {
+    void olderReplicaIsDeniedFullSyncAtHistoryFeatureLevel() throws IOException {
         pair.replicaLevelMax = 6;
         pair.level = 7;
         pair.reopenReplica();
@@ -301,7 +301,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aFetchNeedsTheSecret() throws IOException {
+    void fetchingHistoryFilesRequiresReplicationSecret() throws IOException {
         List<HistoryFileId> runs = seal(1);
         HistoryFileId unknown = HistoryFileId.random(pair.random);
 

@@ -44,7 +44,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaContinuesAfterACutAndARestart() throws IOException {
+    void replicaResumesWithoutFullSyncAfterDisconnectAndRestart() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(2)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -60,7 +60,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void lagIsWhatTheReplicaHasNotConfirmed() throws IOException {
+    void lagCountsOperationsNotAcknowledgedByReplica() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(3)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -77,7 +77,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void lagAndSentOperationsAreCountedAcrossTheCarryOfASequence() throws IOException {
+    void lagAndSentOperationsAreCorrectAcrossSequenceOverflow() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(3)) {
             pair.primary.execute(1, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 3));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -96,7 +96,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaCountsOnceItHasConfirmedThePosition() throws IOException {
+    void acknowledgedCountIncludesReplicaOnlyAfterItConfirmsPosition() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(6)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(
@@ -124,7 +124,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaSyncsWhatClientsWaitFor() throws IOException {
+    void replicaFsyncsOnDemandForWaitingClients() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(7)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -141,7 +141,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void theAgeOfTheLagIncludesWhatWasNotSentYet() throws IOException {
+    void lagTimeIncludesUnsentOperations() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(7)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -155,7 +155,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void theAgeOfTheLagIsThatOfTheOldestOperation() throws IOException {
+    void lagTimeIsAgeOfOldestUnacknowledgedOperation() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(10)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -183,7 +183,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaThatIsAlwaysBehindConfirmsWhatItHas() throws IOException {
+    void continuouslyLaggingReplicaStillAcknowledgesProgress() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(9)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -203,7 +203,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaWhoseDiskIsFullSaysSoAndContinuesLater() throws IOException {
+    void replicaReportsFullDiskAndResumesWhenSpaceIsFreed() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(11)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -224,7 +224,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aDamagedLogIsNotSentAgainAfterAFullSync() throws IOException {
+    void corruptWalSegmentTriggersSingleFullSync() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(12)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -243,7 +243,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaShowsItsDataAgainIfTheNextFullSyncIsCut() throws IOException {
+    void replicaServesOldDataAgainAfterAbortedFullSync() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(13)) {
             for (int i = 0; i < 60; i++) {
                 pair.primary.set(1, "key" + i, new byte[5_000]);
@@ -264,7 +264,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaDoesNotCountForEarlierRunsBeforeItHasTheirOperations() throws IOException {
+    void afterPrimaryRestartReplicaCountsAsAckedOnlyWhenCaughtUp() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(14)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -281,7 +281,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aPrimaryThatContinuesFromOlderFilesIsNotFollowed() throws IOException {
+    void replicaRejectsPrimaryRolledBackToOlderFiles() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(15)) {
             pair.primary.set(1, "first", text(1));
             pair.primary.close();
@@ -308,7 +308,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaDoesNotReturnToAPrimaryThatWasReplaced() throws IOException {
+    void promotedReplicaRefusesToFollowFormerPrimary() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(16)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -377,7 +377,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void damageInThePresentSegmentNeedsOnlyOneFullSync() throws IOException {
+    void corruptActiveSegmentTriggersSingleFullSync() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(18)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -426,7 +426,7 @@ class PrimaryReplicaTest {
         }
     }
 
-    /** After these, the primary itself needs nothing of its earlier log. */
+    /** Takes enough snapshots that the primary itself no longer needs its earlier WAL segments. */
     private static void writeSnapshots(ReplicaPair pair) {
         for (int snapshot = 0; snapshot < 3; snapshot++) {
             for (int i = 0; i < 100; i++) {
@@ -437,7 +437,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void nothingIsAppliedFromAServerThatHasNotProvedTheSecret() throws IOException {
+    void replicaRejectsLogDataFromUnauthenticatedPrimary() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(20)) {
             pair.greetsWith(
                     new ReplicationMessage.Challenge(ReplicationSender.VERSION, new byte[32]),
@@ -457,7 +457,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aReplicaWithAnotherSecretIsRefused() throws IOException {
+    void replicaWithWrongSecretIsRejected() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(4)) {
             pair.secret = "another";
             pair.runUntil(() -> pair.follower.status().problem().contains("secret"));
@@ -466,7 +466,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void dataWithNothingInCommonIsNotReplacedUnasked() throws IOException {
+    void unrelatedReplicaDataIsReplacedOnlyWithExplicitOption() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(5)) {
             pair.replica.set(1, "own", text(1));
             pair.runUntil(() -> pair.follower.status().problem().contains("1 operations of its own"));

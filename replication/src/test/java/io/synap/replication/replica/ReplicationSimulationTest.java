@@ -16,7 +16,7 @@ class ReplicationSimulationTest {
     private static final int SEEDS_WITH_HISTORY = 2;
     private static final int SEEDS_FOR_A_BUG = 400;
 
-    /** Returns what happened last. */
+    /** Runs a simulation and returns its most recent events. */
     private static List<String> run(long seed, PlantedBug bug) {
         return run(seed, bug, false);
     }
@@ -31,18 +31,18 @@ class ReplicationSimulationTest {
     }
 
     @Test
-    void replicasStayCopiesWhateverFails() {
+    void replicasStayConsistentWithPrimaryUnderRandomFaults() {
         SeededTestRunner.run(SEEDS, seed -> run(seed, PlantedBug.NONE));
     }
 
     @Test
-    void everyCopyHasTheFilesOfItsSealedEvents() {
+    void everyReplicaHasHistoryFilesForItsSealedEvents() {
         SeededTestRunner.run(SEEDS_WITH_HISTORY, seed -> run(seed, PlantedBug.NONE, true));
     }
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void plantedBugsAreFound(PlantedBug bug) {
+    void simulationDetectsInjectedBugs(PlantedBug bug) {
         assertThatThrownBy(() -> {
                     for (long seed = 0; seed < SEEDS_FOR_A_BUG; seed++) {
                         run(seed, bug);
@@ -54,12 +54,12 @@ class ReplicationSimulationTest {
     }
 
     @Test
-    void bothReplicasLoseTheirDisksAndOneCopiesTheOther() {
+    void fullSyncBetweenReplicasStaysConsistentAfterBothLoseDisks() {
         run(1_337, PlantedBug.NONE);
     }
 
     @Test
-    void aSeedRepeatsExactly() {
+    void simulationIsDeterministicForSameSeed() {
         assertThat(run(7, PlantedBug.NONE)).isNotEmpty().isEqualTo(run(7, PlantedBug.NONE));
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class SnapshotThrottleTest {
     @Test
-    void aStopDoesNotWaitForTheLimit() {
+    void shutdownAbortsThrottleWait() {
         AtomicInteger asked = new AtomicInteger();
         // With this rate the pause would take twelve days.
         SnapshotThrottle throttle = new SnapshotThrottle(1, () -> asked.incrementAndGet() > 3);
@@ -19,7 +19,7 @@ final class SnapshotThrottleTest {
     }
 
     @Test
-    void workTakesAtLeastAsLongAsTheLimitSays() throws IOException {
+    void throttleDelaysWritesAccordingToByteRate() throws IOException {
         long began = System.nanoTime();
         SnapshotThrottle throttle = new SnapshotThrottle(10 << 20, () -> false);
         throttle.recordWritten(1 << 20);

@@ -38,7 +38,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void aLogThatHasGrownCausesASnapshot() throws IOException {
+    void walGrowthBeyondThresholdTriggersSnapshot() throws IOException {
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             write(node, LOG_BYTES);
@@ -52,7 +52,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void aSnapshotIsListedOnceAMajorityHasWhatItShows() throws IOException {
+    void snapshotEntersManifestOnlyAfterItsDataIsCommitted() throws IOException {
         AtomicBoolean agreed = new AtomicBoolean();
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
@@ -76,7 +76,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void aSnapshotIsListedOnceWhatWasCommittedLateIsSynced() throws IOException {
+    void snapshotCompletesOnlyAfterLateCommitsAreSynced() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             AtomicLong agreed = new AtomicLong();
@@ -93,7 +93,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void timeCausesASnapshotOfWhatChangedAndOnlyThen() throws IOException {
+    void intervalTriggersSnapshotOnlyIfDataChanged() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ofDays(1))) {
             write(node, 300);
             awaitALook(node.persistence().snapshots());
@@ -126,7 +126,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void anAutomaticSnapshotThatFailsIsCountedAndTriedAgainInItsTurn() throws IOException {
+    void failedAutomaticSnapshotIsCountedAndRetriedAtNextTrigger() throws IOException {
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
@@ -143,7 +143,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void snapshotsThatKeepFailingAreAnAlertUntilOneSucceeds() throws IOException {
+    void repeatedFailuresSetFailingFlagUntilSnapshotSucceeds() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
@@ -159,7 +159,7 @@ final class SnapshotTriggerTest {
 
     /** Otherwise each attempt would use more of a full disk. */
     @Test
-    void aSnapshotThatCannotBeListedIsNotLeftBehind() throws IOException {
+    void snapshotFileIsDeletedIfManifestWriteFails() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.endsWith("MANIFEST.writing"));
@@ -182,7 +182,7 @@ final class SnapshotTriggerTest {
 
     /** A server that is restarted more often than the interval still takes snapshots. */
     @Test
-    void theTimeSinceTheLastSnapshotIncludesEarlierRuns() throws IOException {
+    void snapshotIntervalSpansRestarts() throws IOException {
         Duration interval = Duration.ofDays(1);
         try (TestNode node = node(Long.MAX_VALUE, interval)) {
             write(node, 300);
@@ -196,7 +196,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void anImageWithoutMemoryIsAFailedSnapshotToo() throws IOException {
+    void outOfMemoryErrorCountsAsFailedSnapshot() throws IOException {
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             node.state().failImagesFor(new OutOfMemoryError("no native memory"));

@@ -57,7 +57,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void aSequentialReadLoadsAheadAndARandomOneDoesNot() throws IOException {
+    void onlySequentialReadsTriggerReadAhead() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 64 << 20)) {
             add(store, RUN);
             var _ = store.step();
@@ -70,7 +70,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void aPinOutlastsTheWritingOfARunAndOfItsRewrite() throws IOException {
+    void pinnedRangeStaysReadableAcrossRunFlushAndRewrite() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             add(store, RUN);
             try (HistoryFileStore.Pin _ = pin(store, RUN, 0, 100)) {
@@ -98,14 +98,14 @@ class FileRunStoreTest {
     }
 
     @Test
-    void aLoadAboveTheLimitOfPinsIsRefusedWithTheSetting() throws IOException {
+    void loadAbovePinLimitFailsNamingCacheBytesSetting() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             assertThatThrownBy(() -> pin(store, RUN, 0, 300 << 20)).hasMessageContaining("cache_bytes");
         }
     }
 
     @Test
-    void replayWaitsForTheWriterButNotForAFullDisk() throws IOException {
+    void replayBackpressureIsLiftedWhenDiskIsFull() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (DiskHistoryFileStore store = stepped(files, 0)) {
             int length = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
@@ -126,7 +126,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void aWriteThatFailsWithoutAnIoExceptionIsAFailedWriteToo() throws IOException {
+    void runtimeExceptionDuringWriteIsReportedAndRetried() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (DiskHistoryFileStore store = stepped(files, 0)) {
             add(store, RUN);

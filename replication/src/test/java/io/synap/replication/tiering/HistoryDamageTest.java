@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A missing or damaged history file is an error with its name: for reads, the scan, doctor and backups. */
+/** Tests that reads, the scan, doctor and backups report a missing or corrupt history file by name. */
 class HistoryDamageTest {
     enum Damage {
         BLOCK,
@@ -51,7 +51,7 @@ class HistoryDamageTest {
 
     @ParameterizedTest
     @EnumSource
-    void damageIsNamedUntilTheFileIsPutBack(Damage damage) throws IOException {
+    void corruptFileIsReportedByNameUntilRestored(Damage damage) throws IOException {
         List<HistoryFileId> runs = storeTwoRuns();
         HistoryFileId fileId = runs.getFirst();
         Path file = folder.path(fileId);
@@ -85,7 +85,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void aRepairLetsTheLogReplaceADamagedFile() throws IOException {
+    void corruptFileIsRebuiltFromWalAfterRepair() throws IOException {
         HistoryFileId fileId;
         try (HistoryNode node = new HistoryNode(files, 1)) {
             fileId = node.appendRun();
@@ -103,7 +103,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void aRewriteKeepsTheIntactBlocksOfADamagedSourceAndInventsNoOthers() throws IOException {
+    void rewriteOfCorruptFileKeepsOnlyIntactBlocksReadable() throws IOException {
         HistoryFileId source = storeTwoRuns().getFirst();
         inflict(Damage.BLOCK, folder.path(source), folder.path(source));
         try (HistoryNode node = new HistoryNode(files, 2)) {
@@ -119,7 +119,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void aRewriteOfAMissingFileIsMissingAndDoesNotPreventSnapshots() throws IOException {
+    void rewriteOfMissingFileIsUnavailableAndDoesNotBlockSnapshots() throws IOException {
         files.delete(folder.path(storeTwoRuns().getFirst()));
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.remove(20);
@@ -167,7 +167,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void anInterruptedTransferIsNoDamage(@TempDir Path directory) throws IOException {
+    void interruptedTransferDoesNotMarkFileUnavailable(@TempDir Path directory) throws IOException {
         try (HistoryNode node = new HistoryNode(new DiskFileStore(), directory, true, 1)) {
             HistoryFileId fileId = node.appendRun();
             node.settle();
@@ -182,7 +182,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void aBackupHasTheFilesThatItNeedsAndARestoreCarriesThem() throws IOException {
+    void backupAndRestoreCopyOnlyReferencedHistoryFiles() throws IOException {
         List<HistoryFileId> runs = storeTwoRuns();
         Path restored = Path.of("/restored");
         try (HistoryNode node = new HistoryNode(files, 2)) {
@@ -241,7 +241,7 @@ class HistoryDamageTest {
                 .containsExactlyInAnyOrderElementsOf(runs);
     }
 
-    /** Afterwards only the files have their events. */
+    /** Stores two runs whose events then exist only in history files. */
     private List<HistoryFileId> storeTwoRuns() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             List<HistoryFileId> runs = List.of(node.appendRun(), node.appendRun());

@@ -29,13 +29,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** History files exist as long as a start can need them, and not much longer. */
+/** Tests that history files are kept as long as recovery can need them, and are deleted soon afterwards. */
 class HistoryDurabilityTest {
     private final SimulatedFileStore files = new SimulatedFileStore().syncingDirectoriesSeparately();
     private final HistoryFolder folder = new HistoryFolder(files, DIRECTORY);
 
     @Test
-    void aServerWithoutHistoryHasNoFolderAndNoList() throws IOException {
+    void serverWithoutHistoryCreatesNoHistoryDirectoryOrRunList() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.create();
             node.append(1);
@@ -46,7 +46,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aSnapshotIsListedOnlyWhenItsFilesAreDurable() throws IOException {
+    void snapshotEntersManifestOnlyAfterHistoryFilesAreDurable() throws IOException {
         for (int seed = 0; seed < 4; seed++) {
             SimulatedFileStore disk = new SimulatedFileStore().syncingDirectoriesSeparately();
             HistoryNode node = new HistoryNode(disk, 1);
@@ -66,7 +66,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void replayWritesAMissingFileAndKeepsAPresentOne() throws IOException {
+    void walReplayRecreatesOnlyMissingHistoryFiles() throws IOException {
         HistoryFileId written;
         HistoryFileId unwritten;
         try (HistoryNode node = new HistoryNode(files, 1)) {
@@ -84,7 +84,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aTrimThatIsLostHasDeletedNothing() throws IOException {
+    void trimLostInCrashDeletesNoHistoryFiles() throws IOException {
         HistoryNode node = new HistoryNode(files, 1);
         node.appendRun();
         node.snapshot();
@@ -101,7 +101,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aStartFromTheOlderSnapshotFindsItsFiles() throws IOException {
+    void historyFilesAreRetainedForFallbackSnapshot() throws IOException {
         Path newest;
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
@@ -160,7 +160,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void anErasedEventLeavesTheDiskOfAnIdleServerAlsoAfterARestart() throws IOException {
+    void erasedEventIsPurgedFromDiskOfIdleServerAfterRestart() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
             node.snapshot();
@@ -181,7 +181,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void anErasedEventLeavesTheSegmentThatIsBeingWritten() throws IOException {
+    void erasedEventIsPurgedFromActiveWalSegment() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
             node.remove(2);
@@ -194,7 +194,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void theLogIsTrimmedWhenHistoryReachesTheReserve() throws IOException {
+    void walIsTrimmedWhenFreeSpaceFallsToDiskReserve() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             for (int i = 0; i < 8; i++) {
                 node.appendRun();
@@ -214,7 +214,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aFullDiskLosesNothing() throws IOException {
+    void fullHistoryDiskLosesNoEvents() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {
             HistoryFileId fileId = node.appendRun();
@@ -262,7 +262,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void damageToARunInASnapshotIsFound() throws IOException {
+    void corruptRunInsideSnapshotIsDetected() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         SnapshotInfo snapshot;
         try (HistoryNode node = new HistoryNode(files, 1)) {
@@ -296,7 +296,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void snapshotsContainTheResealsThatCannotBeWrittenWithoutTheErasedEvents() throws IOException {
+    void snapshotEmbedsUnwritableResealedRunsWithoutErasedEvents() throws IOException {
         HistoryNode node = new HistoryNode(files, 1);
         node.appendRun();
         node.settle();
@@ -430,7 +430,7 @@ class HistoryDurabilityTest {
         }
     }
 
-    /** This call on a history file waits until the disk is resumed. */
+    /** Returns a file store on which the named call on a history file blocks until {@code resumed} opens. */
     private FileStore hangingDisk(String call, CountDownLatch hanging, CountDownLatch resumed) {
         return (FileStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {

@@ -53,12 +53,12 @@ final class LogWorkerCommand {
     private static int run(CliInvocation run) throws IOException, InterruptedException {
         long threads = run.get(THREADS);
         if (threads < 1 || threads > THREADS_MAX) {
-            throw run.misused("--threads must be from 1 to " + THREADS_MAX);
+            throw run.usageError("--threads must be from 1 to " + THREADS_MAX);
         }
         long heapBytes = Runtime.getRuntime().maxMemory();
         long memoryBytes = run.find(MEMORY).orElse(heapBytes / 3);
         if (memoryBytes < MEMORY_BYTES_MIN || memoryBytes > heapBytes / 2) {
-            throw run.misused("--memory must be from 1MB to half of the heap, " + (heapBytes >> 21)
+            throw run.usageError("--memory must be from 1MB to half of the heap, " + (heapBytes >> 21)
                     + "MB; SYNAP_JAVA_OPTS=-Xmx1g enlarges the heap");
         }
         LoggingSetup.logUncaughtExceptions();
@@ -81,7 +81,7 @@ final class LogWorkerCommand {
                 new LogMiningWorker(client, (int) threads, memoryBytes, ExtensionStorageBudget.UNKNOWN, counters);
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(() -> stop(worker, client)));
-        run.output().value(ready.make(), text);
+        run.output().value(ready.build(), text);
         new CountDownLatch(1).await();
         return ServerExitCodes.OK;
     }

@@ -30,7 +30,7 @@ class LogQlAlertConditionTest {
         server.delete(path + "?hard=true").ok();
     }
 
-    /** Returns when the index has a line of each host at the start. */
+    /** Sends one line per host with the timestamp {@code start}, and waits until all are indexed. */
     private void send(String... hosts) {
         String lines = Stream.of(hosts)
                 .map(host -> "time=" + Instant.ofEpochMilli(start) + " host=" + host + " msg=failed")
@@ -71,7 +71,7 @@ class LogQlAlertConditionTest {
     }
 
     @Test
-    void pauseOfTheServerNeitherFiresNorResolvesALack() {
+    void serverPauseNeitherFiresNorResolvesAbsenceAlert() {
         send("a");
         for (String query : List.of(
                 "absent_over_time(" + ALL + "[30s])", "(sum(rate(" + ALL + "[30s])) or vector(0)) < bool 0.01")) {

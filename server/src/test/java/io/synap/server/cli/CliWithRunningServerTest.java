@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** What the program does while a server runs on the same machine. */
+/** Tests CLI commands while a server runs on the same machine. */
 final class CliWithRunningServerTest {
     @TempDir
     private static Path folder;
@@ -55,7 +55,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void aPortInUseIsNamedWithItsSetting() {
+    void portInUseErrorNamesAddressAndSetting() {
         assertThatThrownBy(() -> TestServer.start(config("second", "resp.port=0", "http.port=" + ports.get(0))))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("127.0.0.1:" + ports.get(0))
@@ -78,7 +78,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void aBackupKeepsALinkToAnotherDisk() throws IOException {
+    void backupPreservesSymlinkedBackupsDirectory() throws IOException {
         Path link = Files.createSymbolicLink(
                 folder.resolve("served/backups"), Files.createDirectory(folder.resolve("disk")));
         try (Closeable _ = () -> Files.deleteIfExists(link)) {
@@ -106,7 +106,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void aBackupOfAFolderIsNeverThatOfAnotherServer() throws IOException {
+    void backupRejectsServerThatUsesDifferentDataDirectory() throws IOException {
         TestServer other = TestServer.start(config("other", "http.port=0", "resp.port=0"));
         try (Closeable _ = other::close) {
             assertThat(backup("of-running", "other", ports.get(0))).contains("served, not " + folder.resolve("other"));
@@ -121,7 +121,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void theRedisPortIsThatOfTheNamedServer() throws IOException {
+    void configGetUsesRespPortOfTargetServer() throws IOException {
         int port = TestPorts.free();
         int respPort = TestPorts.free();
         TestServer other = TestServer.start(
@@ -143,7 +143,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void anyCommandAboutTheServerKeepsItsArguments() {
+    void genericCommandForwardsArgumentsToServerCommands() {
         CommandLineDriver synap = new CommandLineDriver(Integer.parseInt(ports.get(0)));
 
         assertThat(synap.printed("command info section=keyspace", "")).isEqualTo(synap.printed("info keyspace", ""));
@@ -152,7 +152,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void keyFilesCanBeSavedByWindows() throws IOException {
+    void keyFilesWithBomUtf16OrCrlfAreAccepted() throws IOException {
         String key = "the key of the administrator";
         Path own = Files.writeString(folder.resolve("bom.key"), "\ufeff" + key + " \r\n\r\n");
         Path typed = Files.writeString(folder.resolve("utf-16.key"), key + "\r\n", StandardCharsets.UTF_16);
@@ -192,7 +192,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void aBackupOfAServerWithAccountsTellsHowToLogIn() throws IOException {
+    void unauthenticatedBackupErrorMentionsSynapKeyVariable() throws IOException {
         Path key = Files.writeString(folder.resolve("admin.key"), "the key of the administrator");
         TestServer closed =
                 TestServer.start(config("closed", "http.port=0", "resp.port=0", "auth.admin_key_file=" + key));

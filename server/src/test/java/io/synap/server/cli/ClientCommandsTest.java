@@ -95,7 +95,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void numbersAreCounted() {
+    void incrAndDecrUpdateNumbersAndRejectText() {
         expect("""
             $ kv incr n
             1
@@ -114,7 +114,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void aRateLimiterSaysNoByTheExitCode() {
+    void limitTakeExitsWithOneWhenDenied() {
         expect("""
             $ limit take login --rate 1 --period 1h -o json
             {"allowed":true,"limit":1,"remaining":0,"retry_after_ms":0,"reset_after_ms":3600000}
@@ -129,7 +129,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void partsOfValuesAreReadAndWritten() {
+    void appendSetrangeAndGetrangeOperateOnSubstrings() {
         expect("""
             $ kv append text hello
             OK, 5 bytes
@@ -150,7 +150,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void keysExpire() {
+    void expirePersistAndTtlCommandsManageKeyTtl() {
         expect("""
             $ kv set a v --ttl 1h -q
             """);
@@ -174,7 +174,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void bytesThatAreNoTextAreMarked() {
+    void binaryValuesArePrintedAsBase64UnlessRaw() {
         expect("""
             $ kv set b /wAB --base64 -q
             $ kv get b
@@ -194,7 +194,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void whatIsExportedCanBeImported() throws IOException {
+    void exportAndImportRoundTripValuesAndTtls() throws IOException {
         Path file = folder.resolve("keys.ndjson");
         expect("""
             $ kv set text 'two "words"' --ttl 1h -q
@@ -217,7 +217,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void anExportSkipsAndCountsOtherTypes() throws IOException {
+    void exportSkipsAndCountsNonStringKeys() throws IOException {
         Path file = folder.resolve("mixed.ndjson");
         assertThat(synap.printed("kv mset a=1 b=2 c=3 -q", "")).isEmpty();
         assertThat(synap.printed("hash mset user name=Ann", "")).doesNotContain("error");
@@ -228,7 +228,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void anImportSaysWhichLineIsWrongAndKeepsThoseBefore() {
+    void importReportsInvalidLineNumberAndKeepsEarlierLines() {
         assertThat(synap.printed("kv import -q", "{\"key\":\"a\",\"value\":\"1\"}\n\nnonsense\n"))
                 .startsWith("error: USAGE line 3: ")
                 .endsWith("exit 2\n");
@@ -236,7 +236,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void watchingTellsChangesUntilThereWereEnough() throws Exception {
+    void watchPrintsChangesUntilCountIsReached() throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         CompletableFuture<Integer> watch =
                 CompletableFuture.supplyAsync(() -> synap.run("watch user:* --count 2 -o json", "", printed));
@@ -271,12 +271,12 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void timeLimitsWhatIsFollowed() {
+    void changesTailExitsAfterGivenDuration() {
         assertThat(synap.printed("changes tail --for 100ms -q", "")).isEmpty();
     }
 
     @Test
-    void theServerIsLookedAt() {
+    void healthInfoClientsAndMetricsCommandsPrintServerState() {
         assertThat(synap.printed("health", "")).contains("healthy").contains("ready      yes");
         assertThat(synap.printed("info keyspace -o json", "")).isEqualTo("{\"keys\":0,\"expires\":0}\n");
         assertThat(synap.printed("info nosuch", ""))

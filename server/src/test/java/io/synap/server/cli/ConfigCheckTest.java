@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code synap config check} finds. */
+/** Tests the errors that {@code synap config check} detects. */
 class ConfigCheckTest {
     @TempDir
     Path folder;
@@ -19,7 +19,7 @@ class ConfigCheckTest {
     }
 
     @Test
-    void itReadsTheFileAndTheFilesThatItNames() throws IOException {
+    void validatesConfigFileAndReferencedFiles() throws IOException {
         assertThat(check("http: {port: 1}")).isEqualTo(ServerExitCodes.OK);
         assertThat(check("http: {prot: 1}")).isEqualTo(ServerExitCodes.USAGE);
         assertThat(check("http: {enabled: false}\nresp: {enabled: false}")).isEqualTo(ServerExitCodes.USAGE);
@@ -34,7 +34,7 @@ class ConfigCheckTest {
     }
 
     @Test
-    void itChecksWhatReplicasAndMembersNeed() throws IOException {
+    void validatesReplicationAndClusterSettings() throws IOException {
         assertThat(check("replication: {host: 0.0.0.0}")).isEqualTo(ServerExitCodes.USAGE);
         assertThat(check("cluster: {enabled: true, node: n1, nodes: ['n1@localhost:1']}"))
                 .isEqualTo(ServerExitCodes.OK);

@@ -29,7 +29,7 @@ final class DemoDirectoryTest {
     }
 
     @Test
-    void aKilledDemoIsDeletedWithoutFollowingLinks(@TempDir Path other) throws IOException {
+    void directoryOfKilledDemoIsDeletedWithoutFollowingSymlinks(@TempDir Path other) throws IOException {
         Path file = Files.createFile(other.resolve("file"));
         Files.createSymbolicLink(
                 Files.createDirectory(killedDemo().resolve("n1")).resolve("link"), other);

@@ -24,7 +24,7 @@ final class DoctorCommandTest {
     }
 
     @Test
-    void aFolderWithOtherFilesIsNotRepaired() throws IOException {
+    void repairRejectsDirectoryWithOnlyUnrelatedFiles() throws IOException {
         Path letter = Files.writeString(folder.resolve("letter.txt"), "Dear Ann");
 
         int code = new CommandLine(new RootCliCommand())
@@ -36,7 +36,7 @@ final class DoctorCommandTest {
     }
 
     @Test
-    void anAbsentFolderIsNotMade() {
+    void missingDirectoryFailsAndIsNotCreated() {
         Path absent = folder.resolve("absent");
         assertThat(examine(absent)).isNotEqualTo(ServerExitCodes.OK);
         assertThat(absent).doesNotExist();

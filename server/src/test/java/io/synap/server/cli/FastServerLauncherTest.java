@@ -19,10 +19,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The options of a server, which are read with and without the parser of command lines. */
+/** Tests that the fast path parses server options as picocli does. */
 final class FastServerLauncherTest {
     @Test
-    void everyOptionMeansTheSameWithoutTheParser() {
+    void fastPathParsesEveryOptionLikePicocli() {
         List<String> words = new ArrayList<>();
         for (OptionSpec option :
                 new CommandLine(new ConfigCliOptions()).getCommandSpec().options()) {
@@ -41,7 +41,7 @@ final class FastServerLauncherTest {
     @ValueSource(
             strings = {"--help", "--data", "--data=", "--data --help", "--data a --data b", "--dato a", "a", "--data ö"
             })
-    void theParserExplainsAllElse(String words) {
+    void unsupportedArgumentsFallBackToPicocli(String words) {
         assertThat(ConfigCliOptions.tryParse(List.of(words.split(" ", -1)))).isEmpty();
     }
 
@@ -58,7 +58,7 @@ final class FastServerLauncherTest {
 
     @Test
     @Tag("ci")
-    void aServerStartsWithoutTheParser() throws IOException, InterruptedException {
+    void serverCommandDoesNotLoadPicocli() throws IOException, InterruptedException {
         Process server = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xlog:class+load",

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.testkit.TestServer;
 import org.junit.jupiter.api.Test;
 
-/** {@code cluster take-over} gives up data. A single server refuses it, which shows that the request was sent. */
+/** {@code cluster take-over} can lose data. A standalone server rejects it, which proves that the request was sent. */
 final class TakeOverPromptTest {
     @Test
-    void aTerminalIsAskedAndAScriptIsNot() throws Exception {
+    void takeOverPromptsForConfirmationOnlyOnTerminal() throws Exception {
         TestServer server = TestServer.start("persistence.enabled=false");
         try {
             CommandLineDriver cli = new CommandLineDriver(server.httpPort());

@@ -19,7 +19,7 @@ final class TrainingLoadTest {
     }
 
     @Test
-    void aRefusedRequestEndsTheTraining() throws Exception {
+    void rejectedRequestAbortsTrainingLoad() throws Exception {
         TestServer server = TestServer.start("persistence.enabled=false", "http.connections_max=1");
         try {
             assertThatIOException()

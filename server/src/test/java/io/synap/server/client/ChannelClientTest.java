@@ -83,7 +83,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void payloadsOfAnyBytesArrive() {
+    void binaryPayloadIsDeliveredUnchanged() {
         byte[] bytes = {0, -1, (byte) 0xc3, 0x28};
         try (LiveItems<PubSubItem<byte[]>> items =
                 Live.items(client.pubsub(Codec.bytes()).subscribe("raw"))) {
@@ -94,7 +94,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void aQueueGroupSharesItsMessages() {
+    void queueGroupDeliversEachMessageToOneMember() {
         SubscribeOptions group = SubscribeOptions.usual().group("workers");
         List<String> seen = Collections.synchronizedList(new ArrayList<>());
         try (Listening _ = Live.forEach(client.pubsub().subscribe(List.of("jobs"), group), each -> seen.add("a"));
@@ -108,7 +108,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void whoIsTooSlowIsToldHowManyMessagesAreMissing() {
+    void slowSubscriberReceivesGapCountUnderDropOldestPolicy() {
         SubscribeOptions few =
                 SubscribeOptions.usual().buffer(1).serverBuffer(2).policy(SubscribeOptions.Policy.DROP_OLDEST);
         try (LiveItems<PubSubItem<String>> items =
@@ -130,7 +130,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void whoIsTooSlowEndsUnderTheOtherPolicy() {
+    void slowSubscriberFailsUnderDisconnectPolicy() {
         SubscribeOptions few =
                 SubscribeOptions.usual().buffer(1).serverBuffer(1).policy(SubscribeOptions.Policy.DISCONNECT);
         try (LiveItems<PubSubItem<String>> items =
@@ -150,7 +150,7 @@ final class ChannelClientTest {
         }
     }
 
-    /** One whose subscriber asks for nothing until a hundred messages were published. */
+    /** Wraps a publisher so that its subscriber requests nothing until 100 messages were published. */
     private static Flow.Publisher<PubSubItem<String>> hesitant(Flow.Publisher<PubSubItem<String>> publisher) {
         long before = pubsub.stats().published();
         return subscriber -> publisher.subscribe(new Flow.Subscriber<>() {
@@ -190,7 +190,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void membersComeAndGo() {
+    void presenceWatchReportsJoinsAndLeaves() {
         var presence = client.presence();
         try (LiveItems<PresenceItem> items =
                 Live.items(presence.watchAs("lobby", "ann", Optional.of("{\"name\":\"Ann\"}")))) {

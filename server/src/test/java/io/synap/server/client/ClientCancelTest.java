@@ -38,7 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What {@code clients/conformance} cannot show of the Java client's cancel: the embedded transport, races and limits. */
+/**
+ * Tests the parts of Java client cancellation that {@code clients/conformance} cannot cover: the embedded transport,
+ * races and limits.
+ */
 @Timeout(120)
 final class ClientCancelTest {
     private static final Duration LONG = Duration.ofSeconds(30);
@@ -111,7 +114,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void aCancelPassesTheLimitOfCallsInFlight() {
+    void cancelBypassesInFlightLimit() {
         try (SynapClient client = client("websocket", new ClientOptions().inFlightMax(16))) {
             Lists<String> lists = client.lists(Codec.text());
             assertThat(Caller.await(lists.size("full"))).isZero();
@@ -129,7 +132,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void aLongWaitDoesNotStopShortOnes() {
+    void longBlockingPopDoesNotStallShortBlockingPops() {
         try (SynapClient client = client("websocket")) {
             Lists<String> lists = client.lists(Codec.text());
             var patient = lists.takeFirst("long", Duration.ofHours(1));
@@ -145,7 +148,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void aClosingClientStillGivesBackWhatItsCancelledCallTook() {
+    void closingClientRestoresItemsOfCancelledPop() {
         try (SynapClient other = client("embedded")) {
             Lists<String> lists = other.lists(Codec.text());
             Caller.await(lists.addLast("closing", List.of("a", "b", "c")));
@@ -163,7 +166,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void aCancelledPopAboveTheSizeOfARequestIsGivenBackInOrder() {
+    void cancelledPopLargerThanRequestLimitRestoresItemsInOrder() {
         try (SynapClient other = client("embedded");
                 SynapClient client = client("websocket")) {
             Lists<String> lists = other.lists(Codec.text());
@@ -189,7 +192,7 @@ final class ClientCancelTest {
     /** The codec drops the unknown member of the first item, and cannot decode the second. */
     @ParameterizedTest
     @ValueSource(strings = {"{\"name\":\"paint\",\"color\":\"red\"}", "no JSON"})
-    void aCancelledPopGivesBackTheStoredBytes(String item) {
+    void cancelledPopRestoresOriginalBytes(String item) {
         try (SynapClient client = client("websocket")) {
             String list = "list " + item;
             Lists<String> lists = client.lists(Codec.text());

@@ -35,7 +35,7 @@ final class ClientDependenciesTest {
     }
 
     @Test
-    void itRunsWithoutTheLibrariesThatAreOptional() throws Exception {
+    void clientWorksWithoutOptionalDependencies() throws Exception {
         URL[] classes = {whereIs(SynapClient.class), whereIs(ErrorCode.class)};
         try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 URLClassLoader alone = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader())) {

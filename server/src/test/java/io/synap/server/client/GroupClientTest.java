@@ -75,7 +75,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void aSharedGroupIsMadeChangedListedAndRemoved() {
+    void sharedGroupIsCreatedReconfiguredListedAndDeleted() {
         BlockingSharedGroup<String> group = group("made", 1);
         assertThat(group.info().settings().maxDeliveries()).contains(3);
         SharedGroupInfo changed =
@@ -89,7 +89,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void anEventIsDoneWhenItIsAcknowledgedAndOnlyOnce() {
+    void ackClearsPendingEventAndSecondAckFails() {
         BlockingSharedGroup<String> group = group("acked", 2);
         List<GroupDelivery<String>> received = group.receive("c1", 10, Duration.ZERO);
         assertThat(received.stream().map(GroupDelivery::value)).containsExactly("e0", "e1");
@@ -108,7 +108,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void whatIsGivenBackComesAgainAndDiesInTheEnd() {
+    void nackedEventIsRedeliveredThenDeadLettered() {
         BlockingSharedGroup<String> group = group("dying", 1);
         for (int i = 1; i <= 3; i++) {
             GroupDelivery<String> delivery = only(group.receive("c1", 1, SOON));
@@ -153,7 +153,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void aWorkerGivesBackWhatFailsAndRejectsWhatAlwaysWill() {
+    void workerRetriesTransientAndDeadLettersPermanentFailures() {
         BlockingSharedGroup<String> group = group("failing", 3);
         AtomicInteger tries = new AtomicInteger();
         try (Worker worker = client.rooms()
@@ -174,7 +174,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void aWorkersBatchesAndStagesAreAcknowledgedToo() {
+    void batchAndAsyncHandlersAcknowledgeEvents() {
         BlockingSharedGroup<String> group = group("batched", 100);
         List<Integer> sizes = Collections.synchronizedList(new ArrayList<>());
         try (Worker _ = client.rooms()
@@ -191,7 +191,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void aLeaseIsExtendedWhileItsHandlerRunsAndClosingWaitsForIt() throws InterruptedException {
+    void workerExtendsLeaseAndCloseWaitsForRunningHandler() throws InterruptedException {
         TimingRetries.untilOnePasses(attempt -> assertLeaseIsKept("slow" + attempt));
     }
 
@@ -220,7 +220,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void stoppingInterruptsHandlersAndGivesBackWhatTheyHad() throws InterruptedException {
+    void stopInterruptsHandlersAndReleasesTheirEvents() throws InterruptedException {
         BlockingSharedGroup<String> group = group("stopped", 3);
         CountDownLatch started = new CountDownLatch(1);
         CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
@@ -245,7 +245,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void anExclusiveGroupsMembersCommitAndAreRefusedWhenTheyAreLate() {
+    void exclusiveGroupAcceptsCommitsAndRejectsStaleMembers() {
         BlockingGroups groups = client.groups().blocking();
         client.topics().blocking().create("t1", 4);
         groups.create("readers", GroupSettings.ofTopic("t1").sessionTimeout(Duration.ofMinutes(1)));
@@ -274,7 +274,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void orderedWorkersHandleEachPartitionInOrderWhileMembersComeAndGo() {
+    void orderedWorkersKeepPartitionOrderAcrossRebalances() {
         client.topics().blocking().create("t2", 4);
         client.groups().blocking().create("audit", GroupSettings.ofTopic("t2").sessionTimeout(Duration.ofSeconds(6)));
         Map<Integer, List<Integer>> seen = new ConcurrentHashMap<>();
@@ -301,7 +301,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void anOrderedWorkerTriesAnEventAgainBeforeAnyBehindIt() {
+    void orderedWorkerRetriesFailedEventBeforeLaterEvents() {
         rooms.create("ordered");
         client.groups().blocking().create("one", GroupSettings.ofRoom("ordered"));
         publish("ordered", 5);
@@ -397,9 +397,9 @@ final class GroupClientTest {
         return "done";
     }
 
-    /** That optional arguments have their own method too. */
+    /** Covers the overload that takes the optional lease argument. */
     @Test
-    void aReceiverMayAskForALeaseOfItsOwn() {
+    void eventIsRedeliveredAfterPerReceiveLeaseExpires() {
         BlockingSharedGroup<String> group = group("leased", 1);
         GroupDelivery<String> mine = only(group.receive("c1", 1, Duration.ZERO, Optional.of(Duration.ofMillis(1))));
         GroupDelivery<String> again = only(group.receive("c2", 1, SOON));

@@ -73,7 +73,7 @@ final class KvClientTest {
     }
 
     @Test
-    void whatIsSetIsThereUntilItIsDeleted() {
+    void keyIsReadableAfterSetAndAbsentAfterDelete() {
         assertThat(kv.get("greeting")).isEmpty();
         kv.set("greeting", "hello");
         assertThat(kv.get("greeting")).contains("hello");
@@ -93,7 +93,7 @@ final class KvClientTest {
     }
 
     @Test
-    void valuesAreAnythingAtAll() {
+    void emptyBinaryAndLargeValuesRoundTrip() {
         BlockingKv<byte[]> bytes = client.kv(Codec.bytes()).blocking();
         byte[] large = new byte[1_000_000];
         Arrays.fill(large, (byte) 0xfe);
@@ -121,7 +121,7 @@ final class KvClientTest {
     }
 
     @Test
-    void conditionsSayWhetherTheyHeld() {
+    void conditionalSetAndDeleteReportWhetherTheyApplied() {
         assertThat(kv.set("a", "1", SetOptions.NONE.ifPresent()).written()).isFalse();
         SetResult<String> first = kv.set("a", "1", SetOptions.NONE.ifAbsent());
         assertThat(first.written()).isTrue();
@@ -147,7 +147,7 @@ final class KvClientTest {
     }
 
     @Test
-    void deadlinesAreSetKeptMovedAndTakenAway() {
+    void ttlCanBeSetKeptChangedAndRemoved() {
         Duration hour = Duration.ofHours(1);
         assertThat(kv.ttl("a")).isEqualTo(new Expiry.NoKey());
         kv.set("a", "1", hour);
@@ -181,7 +181,7 @@ final class KvClientTest {
     }
 
     @Test
-    void numbersAreCounted() {
+    void incrementUpdatesNumbersAndRejectsTextAndOverflow() {
         assertThat(kv.increment("n")).isEqualTo(1);
         assertThat(kv.increment("n", 41)).isEqualTo(42);
         assertThat(kv.decrement("n")).isEqualTo(41);
@@ -200,7 +200,7 @@ final class KvClientTest {
     }
 
     @Test
-    void valuesAreChangedInParts() {
+    void appendSetRangeAndGetRangeOperateOnSubstrings() {
         assertThat(kv.append("s", "Hello")).isEqualTo(5);
         assertThat(kv.append("s", ", World")).isEqualTo(12);
         assertThat(kv.getRange("s", -5, -1)).isEqualTo("World".getBytes(StandardCharsets.UTF_8));
@@ -216,7 +216,7 @@ final class KvClientTest {
     }
 
     @Test
-    void manyKeysGoInFewCommands() {
+    void bulkSetGetAndDeleteHandleThousandKeys() {
         Map<String, String> many = new LinkedHashMap<>();
         for (int i = 0; i < 1000; i++) {
             many.put("k" + i, "v" + i);
@@ -254,7 +254,7 @@ final class KvClientTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 500, 100_000})
-    void scanGivesEveryKeyWhateverThePage(int page) {
+    void scanReturnsEveryKeyForAnyPageSize(int page) {
         for (int i = 0; i < 300; i++) {
             var _ = client.kv().set((i % 3 == 0 ? "fizz:" : "n:") + i, "x");
         }
@@ -270,7 +270,7 @@ final class KvClientTest {
     }
 
     @Test
-    void statisticsAreReported() {
+    void statsReportKeysMemoryHitsAndMisses() {
         kv.set("a", "1", Duration.ofHours(1));
         KvStats before = kv.stats();
         assertThat(before.keys()).isEqualTo(1);
@@ -287,7 +287,7 @@ final class KvClientTest {
     record Person(String name, int age) {}
 
     @Test
-    void jsonIsStoredAsOthersReadIt() {
+    void jsonCodecStoresPlainJsonText() {
         BlockingKv<Person> people = client.kv(JsonCodec.of(Person.class)).blocking();
         people.set("p1", new Person("Ann", 44));
         people.set("p2", new Person("Bob", 45));
@@ -297,7 +297,7 @@ final class KvClientTest {
     }
 
     @Test
-    void whatTheCodecCannotReadIsNamed() {
+    void decodeErrorNamesKeyAndTargetType() {
         BlockingKv<Person> people = client.kv(JsonCodec.of(Person.class)).blocking();
         kv.set("p1", "no person");
         assertThatThrownBy(() -> people.get("p1")).isInstanceOfSatisfying(InvalidRequestException.class, failed -> {
@@ -311,7 +311,7 @@ final class KvClientTest {
     }
 
     @Test
-    void removedItemsThatCannotBeDecodedAreInTheError() {
+    void decodeErrorCarriesRawPoppedItems() {
         Codec<String> failing = new Codec<>() {
             @Override
             public byte[] encode(String value) {

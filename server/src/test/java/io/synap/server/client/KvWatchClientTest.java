@@ -102,7 +102,7 @@ final class KvWatchClientTest {
     }
 
     @Test
-    void everyChangeIsToldWithItsValueBehindAVersion() throws Exception {
+    void watchFromVersionReplaysLaterChangesWithValues() throws Exception {
         kv.set("user:1", "Ann");
         long read = kv.getWithVersion("user:1").orElseThrow().version();
         kv.set("user:1", "Bob");
@@ -129,7 +129,7 @@ final class KvWatchClientTest {
     }
 
     @Test
-    void patternsAndFlushesAreTold() throws Exception {
+    void patternWatchReportsMatchingKeysAndFlushes() throws Exception {
         try (Taker<KeyEvent<String>> events = taking(client.kv().watch("user:*", "team:?"))) {
             awaitWatched(events, "user:0");
             kv.set("other", "no");
@@ -147,7 +147,7 @@ final class KvWatchClientTest {
     }
 
     @Test
-    void aWatchGoesOnBehindACursor() throws Exception {
+    void watchResumesAfterCursor() throws Exception {
         String cursor;
         try (Taker<KeyEvent<String>> events = taking(client.kv().watch("user:*"))) {
             cursor = awaitWatched(events, "user:0").cursor().orElseThrow();
@@ -180,7 +180,7 @@ final class KvWatchClientTest {
     }
 
     @Test
-    void scannedKeysComeAsTheyAreAskedFor() throws Exception {
+    void scanPublisherEmitsKeysOnDemand() throws Exception {
         kv.setAll(Map.of("a", "1", "b", "2", "c", "3"));
         Taker<String> keys = taking(client.kv().scan(ScanQuery.ALL.pageKeys(1)));
         assertThat(List.of(keys.take(), keys.take(), keys.take())).containsExactlyInAnyOrder("a", "b", "c");
@@ -189,7 +189,7 @@ final class KvWatchClientTest {
         assertThat(keys.end.get(20, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** A watch begins when the server knows of it: sets a key until its event comes. */
+    /** Waits until the server has registered the watch, by setting a key until its event arrives. */
     private <V> KeyEvent<V> awaitWatched(Taker<KeyEvent<V>> events, String key) throws Exception {
         events.subscription.get(20, TimeUnit.SECONDS).request(1);
         KeyEvent<V> first = null;

@@ -62,7 +62,7 @@ final class LogClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void linesBecomeRecordsAndPatterns(boolean embedded) {
+    void ingestedLinesAreQueryableAsRecordsAndPatterns(boolean embedded) {
         BlockingLogs logs = logs(embedded);
         String project = LogServerFixture.newId();
         LogProject created = logs.createProject(project);
@@ -115,7 +115,7 @@ final class LogClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aTailFiltersAndContinues(boolean embedded) {
+    void liveTailFiltersRecordsAndResumes(boolean embedded) {
         BlockingLogs logs = logs(embedded);
         String project = server.newProject();
         TailItem.Logged first;
@@ -133,7 +133,7 @@ final class LogClientTest {
     }
 
     @Test
-    void theWaitForAnAnalysisEnds() {
+    void awaitAnalysisEndsOnTimeoutOrCancellation() {
         try (LogServerFixture idle = LogServerFixture.start("logs.worker_threads=0")) {
             BlockingLogs logs = idle.client().logs().blocking();
             String project = idle.newProject();
@@ -148,7 +148,7 @@ final class LogClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void fromAFailureToASharedReport(boolean embedded) {
+    void loggedErrorIsAnalysedAndReportCanBeShared(boolean embedded) {
         BlockingLogs logs = logs(embedded);
         String project = server.newProject();
         logs.send(project, "bank", List.of(FAILURE));

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client, a real server, and a network between them that does not always work. */
+/** Tests the client against a real server through a fault-injecting proxy. */
 @Timeout(60)
 final class NetworkFaultsTest {
 
@@ -72,7 +72,7 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void aSlowNetworkIsOnlySlow() throws IOException {
+    void networkLatencyCausesNoErrorOrReconnect() throws IOException {
         network.delay(30);
         BlockingKv<String> kv = client.kv().blocking();
         long began = System.nanoTime();
@@ -83,7 +83,7 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void aConnectionThatPassesNothingAnyMoreIsReplaced() {
+    void stalledConnectionIsReplacedAfterKeepAliveTimeout() {
         client.close();
         client = SynapClient.connect(options().keepAlive(Duration.ofMillis(100), Duration.ofMillis(400)));
         for (FaultProxy.From side : FaultProxy.From.values()) {
@@ -102,7 +102,7 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void aNetworkThatIsGoneIsWaitedForUntilTheDeadline() throws IOException {
+    void callsWaitForReconnectUntilTheirDeadline() throws IOException {
         client.kv().blocking().set("here", "1");
         network.refuse();
         network.reset();
@@ -121,7 +121,7 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void whatWasSentAndCannotBeRepeatedIsUndecided() throws IOException {
+    void nonRetryableCallFailsAsIndeterminateOnConnectionLoss() throws IOException {
         BlockingKv<String> kv = client.kv().blocking();
         kv.set("from", "1");
         network.stall(FaultProxy.From.SERVER);
@@ -138,7 +138,7 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void increasesAreCountedOnceOverConnectionsThatAreCutAnywhere() throws Exception {
+    void incrementsApplyExactlyOnceAcrossRandomDisconnects() throws Exception {
         long seed = TestSeed.get();
         Random random = new Random(seed);
         int calls = 20_000;
@@ -171,7 +171,7 @@ final class NetworkFaultsTest {
     }
 
     @Test
-    void damagedBytesEndTheConnectionOrAreSeenButNothingHangs() throws IOException {
+    void corruptedBytesNeverHangCallsAndClientRecovers() throws IOException {
         BlockingKv<String> kv = client.kv().blocking();
         for (int i = 0; i < 100; i++) {
             kv.set("key" + i, "x".repeat(100));

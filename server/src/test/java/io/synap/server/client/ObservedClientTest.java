@@ -30,7 +30,7 @@ final class ObservedClientTest {
     }
 
     @Test
-    void metersTellOfCallsAndConnections() throws IOException {
+    void micrometerObserverRecordsCallsAndConnectionEvents() throws IOException {
         try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 FaultProxy network = new FaultProxy(server.httpPort());
                 SynapClient client = SynapClient.connect(

@@ -41,11 +41,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Exclusive groups are exclusive, and what nobody can read holds nobody up. */
+/** Tests that a partition has one owner at a time, and that undecodable events do not block a group. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OrderedWorkerTest {
-    /** Text, of which one cannot be read. */
+    /** A text codec that fails to decode the value "poison". */
     private static final Codec<String> PICKY = new Codec<>() {
         @Override
         public byte[] encode(String value) {
@@ -66,7 +66,7 @@ final class OrderedWorkerTest {
     private final SynapClient client = server.client();
     private final SynapClient other = server.client();
 
-    /** Keeps what failed. Thread-safe. */
+    /** Records the items whose handler failed. Thread-safe. */
     private static final class Failures implements WorkerListener {
         private final Queue<Object> items = new ConcurrentLinkedQueue<>();
 
@@ -76,7 +76,7 @@ final class OrderedWorkerTest {
         }
     }
 
-    /** Lets a commit go only when more was handled meanwhile, as slow ones do under load. Thread-safe. */
+    /** Delays each commit until more events were handled, to simulate slow commits under load. Thread-safe. */
     private static final class SlowCommits implements CallObserver {
         private long handled;
         private boolean over;
@@ -135,7 +135,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void aPartitionGoesToAnotherMemberWhenItsEventInHandIsDone() throws Exception {
+    void partitionIsReassignedOnlyAfterInFlightEventCompletes() throws Exception {
         topic("handed", 2, 5);
         Map<String, List<String>> handled = new ConcurrentHashMap<>();
         CountDownLatch running = new CountDownLatch(2);
@@ -183,7 +183,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void aPartitionGoesToAnotherMemberWhileTheOthersAreBusy() {
+    void partitionIsReassignedWhileOtherPartitionsAreBusy() {
         topic("busy", 4, 5);
         Map<String, List<Long>> handled = new ConcurrentHashMap<>();
         SlowCommits commits = new SlowCommits();
@@ -228,7 +228,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void nothingIsBegunOnceTheWorkerCloses() throws Exception {
+    void closingWorkerStartsNoFurtherEvents() throws Exception {
         topic("closed", 1, 50);
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         CompletableFuture<Worker> started = new CompletableFuture<>();
@@ -243,7 +243,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void ofTwoWorkersWithOneNameTheLaterReplacesTheEarlier() throws Exception {
+    void secondWorkerWithSameMemberIdFencesFirst() throws Exception {
         topic("named", 2, 0);
         Map<String, List<String>> handled = new ConcurrentHashMap<>();
         Worker first = client.rooms().orderedWorker("named").member("m").handle(event -> note(handled, event, "1"));
@@ -264,7 +264,7 @@ final class OrderedWorkerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aRestartBeforeTheFirstProcessedEventKeepsTheStart(boolean atNext) {
+    void restartBeforeFirstEventKeepsStartOffset(boolean atNext) {
         String group = "restarted-" + atNext;
         String room = group + "/0";
         From start = atNext ? From.next() : From.last();
@@ -295,7 +295,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void aRebalanceDuringTheStartHandsOverTheStartOffset() {
+    void rebalanceDuringStartupCommitsStartOffsetForNextOwner() {
         topic("started", 2, 3);
         CountDownLatch rebalanced = new CountDownLatch(1);
         // The worker has joined, and its first commit has a stale generation.
@@ -327,7 +327,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void offsetsThatAreResetAreReadFromAgain() {
+    void runningWorkerReprocessesEventsAfterOffsetReset() {
         topic("reset", 1, 3);
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         try (Worker _ = client.rooms().orderedWorker("reset").handle(event -> handled.add(event.value()))) {
@@ -376,7 +376,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void anEventThatCannotBeReadIsPassedOverAndTold() {
+    void undecodableEventIsSkippedAndReportedToListener() {
         topic("picky", 1, 0);
         for (String each : List.of("one", "poison", "two")) {
             client.rooms().blocking().publish("picky/0", each);
@@ -396,7 +396,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void anEventThatCannotBeReadIsADeadLetterOfItsSharedGroup() {
+    void undecodableEventIsDeadLetteredInSharedGroup() {
         client.rooms().blocking().create("shared");
         SharedGroup<String> group = client.rooms().group("shared", "g");
         group.blocking().create(From.first(), SharedGroupSettings.unchanged().maxDeliveries(3));

@@ -59,7 +59,7 @@ final class QueueClientTest {
     private final BlockingQueues<String> queues = client.queues().blocking();
 
     @BeforeAll
-    void createWhatMostUse() {
+    void createSharedQueue() {
         assertThat(queues.create("letters", QueueSettings.none().maxDeliveries(1)))
                 .isTrue();
     }
@@ -113,7 +113,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void aMessageIsReceivedWithAllThatItWasPublishedWith() {
+    void deliveryCarriesPublishedPayloadOptionsAndHeaders() {
         queues.create("mail");
         Instant before = Instant.now().minusSeconds(5);
         Published published = queues.publish(
@@ -149,7 +149,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void payloadsAreWhateverTheCodecMakesOfThem() {
+    void binaryAndEmptyPayloadsRoundTrip() {
         BlockingQueues<byte[]> bytes = client.queues(Codec.bytes()).blocking();
         bytes.create("bytes");
         byte[] wild = {0, (byte) 0xff, '{', (byte) 0xc3, 0};
@@ -161,7 +161,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void whatTheCodecCannotReadFailsWhereItIsReadAndCanBeRejected() {
+    void undecodablePayloadThrowsOnAccessAndCanBeRejected() {
         Codec<Integer> numbers = new Codec<>() {
             @Override
             public byte[] encode(Integer value) {
@@ -191,7 +191,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void severalArePublishedAndSettledTogether() {
+    void messagesArePublishedAndSettledInBatches() {
         queues.create("batch");
         assertThat(queues.publishAll("batch", List.of("a", "b", "c")))
                 .extracting(Published::messageId)
@@ -230,7 +230,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void aMessageThatIsGivenBackComesAgain() {
+    void nackedMessageIsRedeliveredUntilMaxDeliveries() {
         queues.create("again", QueueSettings.none().maxDeliveries(2));
         queues.publish("again", "x");
         Delivery<String> first = queues.receive("again").orElseThrow();
@@ -265,7 +265,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void aPausedQueueHandsOutNothing() {
+    void pausedQueueDeliversNoMessagesUntilResumed() {
         queues.create("paused");
         queues.publish("paused", "x");
         queues.pause("paused");
@@ -284,7 +284,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void aMessageCanBeLookedAtWithoutReceivingIt() {
+    void peekReturnsMessageWithoutDeliveringIt() {
         queues.create("peek");
         queues.publish("peek", "look", PublishOptions.none().delay(Duration.ofHours(1)));
         assertThat(queues.messages("peek", 10, Optional.empty()).messages()).hasSize(1);
@@ -341,7 +341,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void subscribersGetWhatTheyAskForAndHaveNoMoreInHandThanThePrefetch() throws Exception {
+    void consumeRespectsSubscriberDemandAndPrefetch() throws Exception {
         queues.create("flow");
         queues.publishAll("flow", List.of("a", "b", "c", "d", "e"));
         BlockingQueue<Delivery<String>> got = new ArrayBlockingQueue<>(16);
@@ -384,7 +384,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void wrongArgumentsAreRefusedWhereTheCallIsMade() {
+    void invalidArgumentsThrowSynchronously() {
         assertThatThrownBy(() -> client.queues().publish("", "x"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("queue is empty");
@@ -405,7 +405,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void whatTheServerRefusesCarriesItsCodeAndAHint() {
+    void serverErrorCarriesCodeAndHint() {
         assertThatThrownBy(() -> queues.publish("nowhere", "x"))
                 .isInstanceOfSatisfying(RejectedException.class, failed -> {
                     assertThat(failed.code()).isEqualTo("QUEUE_NOT_FOUND");

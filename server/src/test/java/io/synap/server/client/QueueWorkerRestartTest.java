@@ -39,9 +39,9 @@ final class QueueWorkerRestartTest {
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
     private final AtomicInteger twice = new AtomicInteger();
 
-    /** What was acknowledged to the publisher is handled, and what was acknowledged by the worker does not come again. */
+    /** Every confirmed publish is handled, and no acknowledged message is redelivered. */
     @Test
-    void aWorkerGoesOnBehindARestartAndHandlesNothingTwice() throws IOException {
+    void workerResumesAfterServerKillWithoutDuplicates() throws IOException {
         ServerProcess server = start();
         try (DisconnectingProxy relay = new DisconnectingProxy(server.httpPort());
                 SynapClient client = TestServer.clientOf(relay.port())) {

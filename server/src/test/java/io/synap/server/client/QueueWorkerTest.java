@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** Workers against a real server: what they do with success, failure, slowness and the end. */
+/** Tests queue workers against a real server: success, handler failures, slow handlers and shutdown. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class QueueWorkerTest {
@@ -94,7 +94,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void whatFailsIsTriedAgainAndBecomesADeadLetterWithItsError() {
+    void failingMessageIsRetriedThenDeadLetteredWithLastError() {
         queues.create("fails", IMPATIENT);
         queues.publishAll("fails", List.of("good", "bad", "better"));
         Queue<String> seen = new ConcurrentLinkedQueue<>();
@@ -123,7 +123,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void whatIsHopelessBecomesADeadLetterAtOnce() {
+    void permanentFailureIsDeadLetteredWithoutRetry() {
         queues.create("hopeless", IMPATIENT);
         queues.publishAll("hopeless", List.of("thrown", "asked", "an error", "fine"));
         try (Worker worker = worker("hopeless")
@@ -147,7 +147,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void whatTheCodecCannotReadBecomesADeadLetterAndTheRestOfItsBatchIsHandled() {
+    void undecodableMessageIsDeadLetteredAndRestOfBatchIsHandled() {
         queues.create("poison", IMPATIENT);
         queues.publishAll("poison", List.of("1", "two", "3"));
         Codec<Integer> numbers = new Codec<>() {
@@ -193,7 +193,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void aLeaseIsNotExtendedForEverAndTheListenerIsTold() {
+    void leaseExtensionStopsAtLeaseMaxAndListenerIsNotified() {
         queues.create("stuck", IMPATIENT.maxDeliveries(1));
         queues.publish("stuck", "x");
         CountDownLatch lost = new CountDownLatch(1);
@@ -235,7 +235,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void noMoreThanThePrefetchIsLeasedAndNoMoreThanTheConcurrencyIsHandled() {
+    void workerRespectsPrefetchAndConcurrencyLimits() {
         queues.create("bounded");
         queues.publishAll("bounded", Collections.nCopies(100, "x"));
         AtomicInteger running = new AtomicInteger();
@@ -281,7 +281,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void batchesAreHandledTogetherAndFailInPart() {
+    void partialBatchFailureNacksOnlyFailedMessages() {
         queues.create("batches", IMPATIENT);
         queues.publishAll(
                 "batches", IntStream.range(0, 20).mapToObj(i -> "m" + i).toList());
@@ -306,7 +306,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void aFailureThatNamesAnotherBatchFailsAll() {
+    void batchFailureListingForeignDeliveryFailsWholeBatch() {
         queues.create("foreign", IMPATIENT);
         queues.publishAll("foreign", List.of("a", "b"));
         Queue<Delivery<String>> seen = new ConcurrentLinkedQueue<>();
@@ -322,7 +322,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void whatAnAsynchronousHandlerBeginsIsDoneWhenItsStageIs() {
+    void asyncHandlerSettlesMessageWhenItsStageCompletes() {
         queues.create("async", IMPATIENT);
         queues.publishAll("async", List.of("a", "b"));
         Queue<CompletableFuture<String>> started = new ConcurrentLinkedQueue<>();
@@ -344,7 +344,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void closingWaitsForWhatIsHandledAndGivesBackTheRestUnharmed() {
+    void closeWaitsForRunningHandlersAndRequeuesPrefetchedMessages() {
         queues.create("closing", IMPATIENT.maxDeliveries(1));
         queues.publishAll("closing", List.of("a", "b", "c", "d", "e"));
         CountDownLatch started = new CountDownLatch(2);
@@ -368,7 +368,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void stoppingInterruptsHandlersAndGivesBackWhatTheyHad() throws Exception {
+    void closeInterruptsHandlersAfterGracePeriodAndRequeuesMessages() throws Exception {
         queues.create("stopping", IMPATIENT.maxDeliveries(1));
         queues.publish("stopping", "x");
         CountDownLatch started = new CountDownLatch(1);
@@ -390,7 +390,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void aWorkerSurvivesItsQueue() {
+    void workerResumesAfterQueueIsDeletedAndRecreated() {
         queues.create("fleeting");
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         try (Worker _ = worker("fleeting").handle(each -> handled.add(each.payload()))) {
@@ -405,7 +405,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void aWorkerEndsWithItsClient() {
+    void workerStopsWhenClientIsClosed() {
         queues.create("orphaned");
         SynapClient other = server.client();
         Worker worker = other.queues()
@@ -426,7 +426,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void whatIsBeingHandledWhenTheConnectionIsLostIsNotHandledTwice() throws Exception {
+    void inFlightMessagesAreNotHandledTwiceAfterReconnect() throws Exception {
         queues.create("cut");
         queues.publishAll("cut", IntStream.range(0, 50).mapToObj(i -> "m" + i).toList());
         Queue<String> handled = new ConcurrentLinkedQueue<>();
@@ -459,7 +459,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void aHandlerDoesNotAcknowledgeAnotherMessageWithItsId() throws Exception {
+    void staleHandlerDoesNotAckDifferentMessageWithReusedId() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         try (TestServer empty = TestServer.inMemory();

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes that wait for replicas: one that a test can freeze, and one behind a network that it can cut. */
+/** Tests writes that wait for replica acknowledgements. One replica can be paused, and the other can be partitioned. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ReplicaAckedWritesTest {
@@ -77,7 +77,7 @@ class ReplicaAckedWritesTest {
                 "replication.follow=" + address);
     }
 
-    /** A client that has written nothing counts the replicas that follow. */
+    /** Waits for the given number of replicas. For a client without writes, WAIT counts all connected replicas. */
     private static void awaitReplicas(long count) throws IOException {
         try (RespClient client = new RespClient(primary.respPort())) {
             assertThat(client.call("WAIT", Long.toString(count), "30000")).isEqualTo(count);
@@ -136,7 +136,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void waitaofCountsDisks() throws Exception {
+    void waitaofCountsLocalAndReplicaFsyncs() throws Exception {
         try (RespClient client = new RespClient(primary.respPort())) {
             client.call("SET", "k", "0");
             assertThat(client.call("WAITAOF", "1", "2", "20000")).isEqualTo(List.of(1L, 2L));
@@ -150,7 +150,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void aReplicaBehindACutLinkCountsOnceItHasCaughtUp() throws Exception {
+    void waitCountsPartitionedReplicaAfterItCatchesUp() throws Exception {
         try (RespClient client = new RespClient(primary.respPort())) {
             network.refuse();
             network.reset();
@@ -165,7 +165,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void aReplicaHasNoWritesToWaitFor() throws Exception {
+    void replicaRejectsWaitAndWaitaof() throws Exception {
         // It has started again within its process, on another port, when its copy was complete.
         Matcher again = Pattern.compile("resp=127\\.0\\.0\\.1:(\\d+).*after a restart within the process")
                 .matcher(distant.log());
@@ -189,7 +189,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void anHttpWriteSaysHowManyReplicasHaveIt() throws Exception {
+    void httpWriteReportsNumberOfAcknowledgingReplicas() throws Exception {
         HttpResponse<String> both = http("PUT", "/api/v1/kv/h?replicas=2&replicas_timeout_ms=20000", "v");
         assertThat(both.statusCode()).as(both.body()).isIn(200, 201);
         assertThat(copies(both)).isEqualTo("2");
@@ -215,7 +215,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void onlyWritesThatSucceedWait() throws Exception {
+    void onlySuccessfulWritesWaitForReplicas() throws Exception {
         http("PUT", "/api/v1/kv/there", "v");
         String impossible = "?replicas=32&replicas_timeout_ms=60000";
         assertThat(http("PUT", "/api/v1/kv/there" + impossible, "v", "If-None-Match", "*")
@@ -246,7 +246,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void aRepeatedRequestWaitsAgainAndIsNotExecutedAgain() throws Exception {
+    void retriedRequestWaitsForReplicasWithoutReexecuting() throws Exception {
         String increment = "{'command':'kv.incr','payload':{'key':'once'},'replicas':2,'replicas_timeout_ms':%d,"
                 + "'session':'6f1c2a90e4b75d3386a1f0c2d9e8b417','number':1,'answered_below':1}";
         frozen.pause();
@@ -264,7 +264,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void anHttpClientThatLeavesIsNotWaitedFor() throws Exception {
+    void httpDisconnectDuringReplicaWaitReleasesConnection() throws Exception {
         String request = "PUT /api/v1/kv/left?replicas=32&replicas_timeout_ms=300000 HTTP/1.1\r\nHost: localhost\r\n"
                 + "Content-Length: 1\r\n\r\nx";
         String client;
@@ -286,7 +286,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void otherRepliesOfAWebSocketPassAWriteThatWaits() throws Exception {
+    void writeWaitingForReplicasDoesNotBlockOtherWebSocketReplies() throws Exception {
         BlockingQueue<String> replies = new ArrayBlockingQueue<>(8);
         WebSocket socket = HTTP.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://127.0.0.1:" + primary.httpPort() + "/ws"), new WebSocket.Listener() {
@@ -319,7 +319,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void aClientChoosesTheDurabilityOfItsWrites() throws Exception {
+    void javaClientWaitsForRequestedReplicaCountOrTimesOut() throws Exception {
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + primary.httpPort())) {
             Durability two = Durability.replicas(2, Duration.ofSeconds(20));
             client.durable(two).kv().blocking().set("j", "1");
@@ -336,7 +336,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void anEmbeddedClientDoesToo() throws Exception {
+    void embeddedClientWriteIsIndeterminateWithoutReplicaAcks() throws Exception {
         TestServer alone = TestServer.start(SynapConfig.load(
                 null,
                 Map.of(),

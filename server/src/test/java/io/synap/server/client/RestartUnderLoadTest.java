@@ -74,7 +74,7 @@ final class RestartUnderLoadTest {
         }
     }
 
-    /** Many under way at once. */
+    /** Keeps many increments in flight at once. */
     private static final class Increments extends Load {
         private final Kv<String> kv;
 
@@ -92,7 +92,7 @@ final class RestartUnderLoadTest {
         }
     }
 
-    /** Each key is written with a turn's number, one after the other. */
+    /** Writes the keys sequentially, each with the iteration number. */
     private static final class Sets extends Load {
         private final Kv<String> kv;
         private volatile long last = -1;
@@ -123,7 +123,7 @@ final class RestartUnderLoadTest {
     }
 
     @Test
-    void nothingAcknowledgedIsLostAndNothingIsDoneTwice() throws Exception {
+    void serverKillsNeitherLoseNorDuplicateAcknowledgedWrites() throws Exception {
         long seed = TestSeed.get();
         Random random = new Random(seed);
         Path data = folder.resolve("data");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** The Java client sends a command again only where the catalogue allows it. */
 class RetryRulesTest {
     @Test
-    void theClientFollowsTheCatalogue() throws Exception {
+    void clientRetryPolicyMatchesCommandCatalogue() throws Exception {
         List<Command> commands = new ArrayList<>();
         URI place = SynapClient.class
                 .getProtectionDomain()
@@ -55,7 +55,7 @@ class RetryRulesTest {
         });
     }
 
-    /** The constants of all classes: the client names each of its commands once. */
+    /** Collects the command constants of all client classes. The client declares each command once. */
     private static void collect(Path root, List<Command> commands) throws Exception {
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file :

@@ -69,7 +69,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aRoomIsMadeChangedShownAndRemoved() {
+    void roomIsCreatedReconfiguredListedAndDeleted() {
         rooms.create("made", RoomSettings.unchanged().keepEvents(10));
         assertThat(refusal(() -> rooms.create("made"))).isEqualTo(ErrorCode.ROOM_EXISTS.name());
         assertThat(rooms.getOrCreate("made", RoomSettings.unchanged().keepFor(Duration.ofHours(1))))
@@ -89,7 +89,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void anEventComesBackAsItWasPublished() {
+    void eventRoundTripsWithHeadersFieldsAndMetadata() {
         rooms.getOrCreate("whole");
         PublishedEvent published = rooms.publish(
                 "whole",
@@ -117,7 +117,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void dataComesBackToTheLetterWhateverItLooksLike() {
+    void jsonLikeAndBinaryPayloadsRoundTripUnchanged() {
         rooms.getOrCreate("letters");
         List<String> all = List.of("12", "1.50", "true", "null", "\"quoted\"", "{\"a\" : 1}", "[1, 2]", "", "plain");
         all.forEach(each -> rooms.publish("letters", each));
@@ -133,7 +133,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void whatAnotherCodecCannotReadSaysWhichEventItIs() {
+    void decodeErrorNamesEventId() {
         rooms.getOrCreate("numbers");
         rooms.publish("numbers", "seven");
         Codec<Integer> numbers = new Codec<>() {
@@ -154,7 +154,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void pagesFollowOneAnotherInBothDirections() {
+    void readPaginatesForwardAndBackward() {
         rooms.getOrCreate("pages");
         List<PublishedEvent> published = rooms.publishAll(
                 "pages", List.of(NewEvent.of("a"), NewEvent.of("b"), NewEvent.of("c"), NewEvent.of("d")));
@@ -184,7 +184,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void eventsAreRemovedOneByOneAndFromTheOldest() {
+    void removeDeletesSingleEventAndTrimDeletesOldest() {
         rooms.getOrCreate("trimmed");
         for (int i = 0; i < 5; i++) {
             rooms.publish("trimmed", "e" + i);
@@ -198,7 +198,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void chainsOfCausesAreFoundInAllRooms() {
+    void correlationAndCausationQueriesSpanRooms() {
         rooms.getOrCreate("causes");
         rooms.getOrCreate("effects");
         rooms.publish("causes", NewEvent.of("paid").correlationId("chain-1"));
@@ -214,7 +214,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aFollowerIsToldEachEventOnceAndInOrder() {
+    void subscriberReceivesEachEventOnceInOrder() {
         rooms.getOrCreate("followed");
         rooms.publish("followed", "before");
         try (LiveItems<RoomItem<String>> items = Live.items(client.rooms().follow("followed", From.first()))) {
@@ -228,7 +228,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aFollowerGoesOnBehindItsCursor() {
+    void subscriberResumesAfterCursor() {
         rooms.getOrCreate("resumed");
         for (int i = 0; i < 4; i++) {
             rooms.publish("resumed", "e" + i);
@@ -249,7 +249,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aSlowFollowerIsToldWhatRetentionTookFromIt() {
+    void slowSubscriberReceivesGapForEventsLostToRetention() {
         rooms.create("short", RoomSettings.unchanged().keepEvents(10));
         FollowOptions few = FollowOptions.from(From.next()).buffer(2);
         try (LiveItems<RoomItem<String>> items = Live.items(client.rooms().follow("short", few))) {
@@ -278,7 +278,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aRoomThatIsRemovedEndsItsFollowers() {
+    void deletingRoomEndsItsSubscriptions() {
         rooms.getOrCreate("ended");
         try (LiveItems<RoomItem<String>> items = Live.items(client.rooms().follow("ended", From.first()))) {
             rooms.publish("ended", "e");
@@ -290,7 +290,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aFollowerMayBeThereAsAMember() {
+    void subscriberWithMemberIdJoinsRoomPresence() {
         FollowOptions ann = FollowOptions.from(From.next()).createRoom().as("ann", "{\"name\":\"Ann\"}");
         FollowOptions bob = FollowOptions.from(From.next()).as("bob");
         try (LiveItems<RoomItem<String>> hers = Live.items(client.rooms().follow("chat", ann))) {
@@ -308,7 +308,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aTopicKeepsAKeysEventsInOneOfItsPartitions() {
+    void topicRoutesSameKeyToSamePartition() {
         var topics = client.topics().blocking();
         topics.create("orders", 3, RoomSettings.unchanged().keepEvents(100));
         assertThat(topics.list()).contains("orders");
@@ -342,7 +342,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void wrongArgumentsAreRefusedWhereTheyAreGiven() {
+    void invalidArgumentsThrowSynchronously() {
         var async = client.rooms();
         assertThatThrownBy(() -> async.publish("", "x")).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> async.publishAll("r", List.of())).isInstanceOf(IllegalArgumentException.class);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server that is killed under those who follow and handle a room's events. */
+/** Kills the server while subscribers and workers consume a room. */
 @Timeout(120)
 @Tag("ci")
 final class RoomRestartTest {
@@ -42,9 +42,9 @@ final class RoomRestartTest {
     private final List<Long> inOrder = Collections.synchronizedList(new ArrayList<>());
     private final Set<Long> shared = ConcurrentHashMap.newKeySet();
 
-    /** With fsync always, what was published stays, and each follower is told it exactly once, without a gap. */
+    /** With fsync=always, published events survive, and each subscriber receives them exactly once, without a gap. */
     @Test
-    void aFollowerResumesExactlyWhereItWas() throws IOException {
+    void subscriberResumesAfterServerKillWithoutGapsOrDuplicates() throws IOException {
         int port = TestPorts.free();
         String[] settings = {"http.port=" + port, "persistence.fsync=always"};
         ServerProcess server = ServerProcess.start(folder.resolve("data"), settings);

@@ -19,17 +19,17 @@ class ConfigDocsGeneratorTest {
     private final ConfigDocsGenerator reference = new ConfigDocsGenerator(SettingCatalogue.INSTANCE);
 
     @Test
-    void committedFileIsTheGeneratedOne() throws IOException {
+    void committedConfigYmlMatchesGeneratedOutput() throws IOException {
         compare(PROJECT.resolve("config.yml"), reference.yaml());
     }
 
     @Test
-    void committedReferenceIsTheGeneratedOne() throws IOException {
+    void committedConfigReferenceMatchesGeneratedOutput() throws IOException {
         compare(PROJECT.resolve("docs/reference/configuration.md"), reference.markdown());
     }
 
     @Test
-    void generatedFileMeansTheDefaults(@TempDir Path folder) throws IOException {
+    void generatedConfigYmlLoadsAsDefaults(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("config.yml"), reference.yaml());
         assertThat(SynapConfig.load(file, Map.of(), List.of())).isEqualTo(SynapConfig.defaults());
     }

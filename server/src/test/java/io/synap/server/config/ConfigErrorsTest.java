@@ -15,13 +15,13 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What someone reads who has made a mistake. */
+/** Tests the error messages for invalid configuration. */
 class ConfigErrorsTest {
     @TempDir
     Path folder;
 
     @Test
-    void allProblemsAreReportedTogetherEachWithItsPlace() throws IOException {
+    void allErrorsAreReportedTogetherWithSourceLocations() throws IOException {
         Path file = file("""
             http:
               port: 99999
@@ -63,7 +63,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void malformedFilesSayWhere() throws IOException {
+    void malformedYamlErrorIncludesLineAndColumn() throws IOException {
         assertThat(fileProblems("http:\n  port: [1\nresp: 2\n"))
                 .singleElement()
                 .asString()
@@ -84,13 +84,13 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void aliasOfItselfEndsToo() throws IOException {
+    void recursiveYamlAliasIsReportedWithoutLooping() throws IOException {
         assertThat(fileProblems("&root\nhttp: *root\n"))
                 .containsExactly("synap.yml:2:1: unknown setting 'http.http'; did you mean 'http.host'?");
     }
 
     @Test
-    void fileThatCannotBeReadIsAProblem() {
+    void missingOrUnreadableFileIsReported() {
         Path absent = folder.resolve("absent.yml");
         assertThat(problems(() -> SynapConfig.load(absent, Map.of(), List.of())))
                 .containsExactly(absent + ": there is no such file");
@@ -101,7 +101,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void filesOfWindowsAreReadOrRefusedWithThePlace() throws IOException {
+    void utf16FileIsReadAndLegacyEncodingIsRejectedWithLocation() throws IOException {
         String text = "http:\r\n  port: 80 # für alle\r\n";
         Path marked = Files.write(folder.resolve("marked.yml"), ("\ufeff" + text).getBytes(StandardCharsets.UTF_16LE));
         assertThat(SynapConfig.load(marked, Map.of(), List.of()).http().port()).isEqualTo(80);
@@ -114,21 +114,21 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void duplicateKeyIsAProblem() throws IOException {
+    void duplicateKeyIsRejected() throws IOException {
         assertThat(fileProblems("http:\n  port: 1\n  host: localhost\n  port: 1\n"))
                 .containsExactly("synap.yml:4:3: http.port: is already set in line 2");
     }
 
     /** Scripts append such lines to a file that has the sections. */
     @Test
-    void aLineWithDotsCanOverrideASection() throws IOException {
+    void dottedKeyOverridesNestedKey() throws IOException {
         Path file = file("http:\n  port: 1\nhttp.port: 2\n");
 
         assertThat(SynapConfig.load(file, Map.of(), List.of()).http().port()).isEqualTo(2);
     }
 
     @Test
-    void anAddressInTheWrongFormIsExplainedInWords() {
+    void malformedAddressErrorExplainsExpectedFormat() {
         assertThat(setProblems("http.host=localhost:15500"))
                 .singleElement()
                 .asString()
@@ -140,7 +140,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void badLabelsAreAProblem() throws IOException {
+    void invalidMetricLabelsAreRejected() throws IOException {
         String allowed = "is not allowed; allowed: a mapping of label names to texts, such as {region: eu}";
         assertThat(fileProblems("metrics:\n  labels: {a-b: c}\n"))
                 .containsExactly("synap.yml:2:11: metrics.labels: '{…}' " + allowed);
@@ -152,7 +152,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void whatNoBrowserSendsAsAnOriginIsAProblem() throws IOException {
+    void malformedAllowedOriginsAreRejected() throws IOException {
         String allowed = "is not allowed; allowed: a list of loopback and of origins as browsers send them,"
                 + " such as [loopback, https://app.example.com, https://*.example.org]";
         assertThat(fileProblems("http:\n  allowed_origins: ['*']\n"))
@@ -175,7 +175,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void namesAndNetworksHaveTheirForms() {
+    void malformedServerNamesAndTrustedProxiesAreRejected() {
         for (String wrong : List.of("synap:80", "https://synap", "*", "*.", "Synap", "a..b")) {
             assertThat(setProblems("http.server_names=" + wrong)).as(wrong).hasSize(1);
         }
@@ -187,14 +187,14 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void prefixThatIsNoNameIsAProblem() {
+    void invalidMetricPrefixIsRejected() {
         assertThat(setProblems("metrics.prefix=a-b"))
                 .containsExactly("--set metrics.prefix=a-b: metrics.prefix: 'a-b' is not allowed;"
                         + " allowed: letters, digits and underscores, without a digit at the start");
     }
 
     @Test
-    void launchersAndKubernetesVariablesAreNoSettings() {
+    void launcherAndKubernetesEnvironmentVariablesAreIgnored() {
         Map<String, String> environment = Map.of(
                 "SYNAP_JAVA_OPTS", "-Xmx1g",
                 "SYNAP_HOME", "/opt/synap",
@@ -212,7 +212,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void contradictionsAreReportedWhereOneOfThemStands() throws IOException {
+    void conflictingSettingsAreReportedWithSourceLocation() throws IOException {
         assertThat(fileProblems("http:\n  port: 6380\n"))
                 .containsExactly("synap.yml:2:9: resp.port: both are 6380; two listeners need two ports");
         assertThat(setProblems("persistence.snapshot.log_bytes=63mb")).hasSize(1);
@@ -220,7 +220,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void onlyLoopbackAddressesAreReachedByThisMachineAlone() {
+    void isLoopbackOnlyRequiresAllListenersOnLoopback() {
         SynapConfig local = SynapConfig.load(null, Map.of(), List.of("http.host=127.0.0.2", "resp.host=::1"));
         assertThat(local.isLoopbackOnly()).isTrue();
         for (String host : List.of("127.example.org", "0.0.0.0", "::", "10.0.0.1")) {
@@ -232,7 +232,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void onlyClientsInTheServersOwnProcessNeedNoListener() {
+    void onlyEmbeddedServerMayDisableAllListeners() {
         SynapConfig config =
                 SynapConfig.load(null, folder, Map.of(), List.of("http.enabled=false", "resp.enabled=false"));
         assertThatThrownBy(config::withListener)
@@ -251,7 +251,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void whatContradictsAMisreadSettingIsNotReported() {
+    void unparsableSettingCausesNoFollowUpConflictError() {
         assertThat(setProblems("resp.query_buffer_bytes_max=1mb", "limits.value_bytes_max=1kilo"))
                 .singleElement()
                 .asString()

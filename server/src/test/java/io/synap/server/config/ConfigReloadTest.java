@@ -39,7 +39,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void whatCanChangeIsAppliedAndTheRestIsReported() throws IOException {
+    void reloadAppliesLiveSettingsAndReportsRestartOnlySettings() throws IOException {
         LiveSettings liveSettings = start();
         List<LogLevel> heard = new ArrayList<>();
         liveSettings.onChange(changed -> heard.add(changed.logging().level()));
@@ -63,7 +63,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void afterAnErrorInTheFileNothingHasChanged() throws IOException {
+    void reloadOfInvalidFileChangesNothing() throws IOException {
         LiveSettings liveSettings = start();
         Files.writeString(file, "http: {port: 1}\nlogging: {level: debug, format: jsn}\n");
         assertThat(ConfigErrorsTest.problems(liveSettings::reload))
@@ -74,7 +74,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void theFileReplacesWhatWasSetInTheMeantime() {
+    void reloadOverridesEarlierConfigSet() {
         LiveSettings liveSettings = start();
         liveSettings.change(Map.of("logging.level", "trace"));
         assertThat(source(liveSettings, "logging.level")).isEqualTo("CONFIG SET");
@@ -82,7 +82,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void aValueThatHasMovedInTheFileHasItsNewLine() throws IOException {
+    void reloadUpdatesSourceLineOfUnchangedSetting() throws IOException {
         LiveSettings liveSettings = start();
         liveSettings.change(Map.of("logging.level", "warn"));
         Files.writeString(file, "\n\nhttp: {port: 1}\nlogging: {level: warn}\n");
@@ -112,7 +112,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void settingsOfAProgramCannotBeReadAgain() {
+    void reloadFailsForProgrammaticConfig() {
         LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
         assertThat(ConfigErrorsTest.problems(liveSettings::reload))
                 .singleElement()

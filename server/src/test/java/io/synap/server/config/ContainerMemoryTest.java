@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What {@code memory.max: auto} is, by the memory that there is and what the process takes of it. */
+/** Tests how {@code memory.max: auto} is derived from the container memory and the JVM's overhead. */
 class ContainerMemoryTest {
     @ParameterizedTest
     @CsvSource({
@@ -25,13 +25,13 @@ class ContainerMemoryTest {
         // A program with a heap of its own.
         "16384, 8192, 256, 6246"
     })
-    void theProcessIsSubtracted(long total, long heap, long buffers, long budget) {
+    void autoMemoryLimitSubtractsJvmOverhead(long total, long heap, long buffers, long budget) {
         assertThat(ContainerMemory.budget(total << 20, heap << 20, buffers << 20, false) >> 20)
                 .isEqualTo(budget);
     }
 
     @Test
-    void aContainerThatTheProcessFillsIsRefused() {
+    void containerSmallerThanJvmOverheadIsRejected() {
         assertThatThrownBy(() -> ContainerMemory.budget(200 << 20, 64 << 20, 32 << 20, false))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("there are 200 MB, and the process takes up to 224 MB itself")
@@ -39,7 +39,7 @@ class ContainerMemoryTest {
     }
 
     @Test
-    void aMemberOfAClusterLeavesLessForData() {
+    void clusterMemberGetsSmallerDataBudget() {
         assertThat(ContainerMemory.budget(512 << 20, 128 << 20, 64 << 20, true) >> 20)
                 .isEqualTo(76);
         assertThatThrownBy(() -> ContainerMemory.budget(256 << 20, 64 << 20, 32 << 20, true))
@@ -48,7 +48,7 @@ class ContainerMemoryTest {
 
     @ParameterizedTest
     @CsvSource({"63mb, auto, 16", "64mb, auto, 32", "30mb, 32mb, 32"})
-    void largestValueIsSmallerWithLittleMemory(String memory, String setting, int megabytes, @TempDir Path folder) {
+    void autoMaxValueSizeShrinksWithLowMemoryLimit(String memory, String setting, int megabytes, @TempDir Path folder) {
         List<String> sets = List.of("memory.max=" + memory, "limits.value_bytes_max=" + setting);
 
         assertThat(SynapConfig.load(null, folder, Map.of(), sets).valueLimitBytes())
@@ -56,7 +56,7 @@ class ContainerMemoryTest {
     }
 
     @Test
-    void embeddingProgramReadsTheLimitOfValuesAsANumber() {
+    void defaultValueBytesMaxIsExposedAsNumber() {
         long bytes = SynapConfig.defaults().limits().valueBytesMax();
 
         assertThat(bytes).isEqualTo(16 << 20);

@@ -25,7 +25,7 @@ class DirectMemoryTest {
         "4096, 32, 16, 2048, 1024, 512",
         "32768, 2, 1, 2048, 1024, 32"
     })
-    void loopsAndBudgetsFollowFromMemoryAndCores(
+    void eventLoopCountAndBufferBudgetsDeriveFromMemoryAndCores(
             long megabytes, int cores, int loops, long resp, long webSocket, long sse) {
         assertThat(DirectMemory.autoEventLoops(cores, megabytes << 20)).isEqualTo(loops);
         DirectMemory memory = of(megabytes, loops);
@@ -36,7 +36,7 @@ class DirectMemoryTest {
     }
 
     @Test
-    void aConfiguredBudgetHoldsAsFarAsItFits() {
+    void configuredBufferBudgetIsCappedByDirectMemory() {
         assertThat(of(4096, 1, "websocket.buffers_bytes_max=1gb").webSocketBytes() >> 20)
                 .isEqualTo(1024);
         assertThat(of(32, 1, "websocket.buffers_bytes_max=1gb").webSocketBytes() >> 20)
@@ -45,7 +45,7 @@ class DirectMemoryTest {
     }
 
     @Test
-    void aLogThatDoesNotFitIsRefused() {
+    void walBuffersExceedingDirectMemoryAreRejected() {
         of(32, 1).ensureLogFits();
         of(64, 2, MEMBER).ensureLogFits();
         assertThatThrownBy(of(32, 1, MEMBER)::ensureLogFits)

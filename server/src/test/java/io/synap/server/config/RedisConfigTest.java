@@ -16,7 +16,7 @@ class RedisConfigTest {
     private final RedisConfig names = new RedisConfig(liveSettings);
 
     @Test
-    void everyParameterHasAValue() {
+    void configGetWildcardReturnsDefaultValues() {
         assertThat(List.copyOf(names.get("*").entrySet()))
                 .startsWith(
                         Map.entry("maxmemory", Long.toString(liveSettings.config().memoryLimitBytes())),
@@ -50,7 +50,7 @@ class RedisConfigTest {
     }
 
     @Test
-    void patternsAreGlobsWithoutCase() {
+    void configGetPatternsAreCaseInsensitiveGlobs() {
         assertThat(names.get("MAXMEMORY*")).containsOnlyKeys("maxmemory", "maxmemory-policy", "maxmemory-samples");
         assertThat(names.get("?ort")).containsOnlyKeys("port");
         assertThat(names.get("max.*")).isEmpty();
@@ -79,13 +79,13 @@ class RedisConfigTest {
         "persistence.history.cache_bytes, 8mb, 8mb",
         "databases, 16, 16"
     })
-    void settingIsReadBack(String name, String value, String readBack) {
+    void configGetReturnsNormalizedValueAfterConfigSet(String name, String value, String readBack) {
         assertThat(names.set(name, value)).isEmpty();
         assertThat(names.get(name).values()).containsExactly(readBack);
     }
 
     @Test
-    void zeroMemoryIsTheContainersShare() {
+    void maxmemoryZeroUsesContainerMemoryBudget() {
         assertThat(names.set("maxmemory", "32mb")).isEmpty();
         assertThat(liveSettings.config().memoryLimitBytes()).isEqualTo(32 << 20);
         assertThat(names.set("maxmemory", "0")).isEmpty();
@@ -125,7 +125,7 @@ class RedisConfigTest {
     }
 
     @Test
-    void severalAreSetAllOrNone() {
+    void configSetWithMultipleParametersIsAtomic() {
         assertThat(names.set(List.of("timeout", "5", "maxclients", "0"))).isPresent();
         assertThat(liveSettings.config()).isEqualTo(SynapConfig.defaults());
         assertThat(names.set(List.of("timeout", "5", "maxclients", "6"))).isEmpty();
@@ -136,7 +136,7 @@ class RedisConfigTest {
     }
 
     @Test
-    void listenersHearOfChanges() {
+    void listenersAreNotifiedOnlyOfValidChanges() {
         List<EvictionPolicy> heard = new ArrayList<>();
         liveSettings.onChange(config -> heard.add(config.memory().policy()));
         names.set("maxmemory-policy", "allkeys-lru");

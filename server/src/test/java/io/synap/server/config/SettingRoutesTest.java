@@ -41,7 +41,7 @@ class SettingRoutesTest {
     }
 
     @Test
-    void aRefusedChangeSaysWhy() throws Exception {
+    void rejectedSettingChangeReturns400WithReason() throws Exception {
         assertThat(set("memory.policy", "lru")).startsWith("400").contains("allowed: noeviction");
         assertThat(set("http.port", "1")).startsWith("400").contains("cannot change while the server runs");
         assertThat(set("nothing", "1")).startsWith("400").contains("unknown setting");

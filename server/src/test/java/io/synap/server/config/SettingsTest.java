@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every setting: its default, and another value by each way in. */
+/** Tests every setting's default and its override by file, environment variable and command line. */
 class SettingsTest {
     /** A value other than the default for every setting. */
     private static final Map<String, String> OTHERS = others();
@@ -34,7 +34,7 @@ class SettingsTest {
     static Path folder;
 
     @Test
-    void defaultsAreTheseValues() {
+    void defaultConfigMatchesExpectedValues() {
         assertThat(SynapConfig.defaults())
                 .isEqualTo(new SynapConfig(
                         new ServerConfig(OptionalInt.empty(), Transport.AUTO),
@@ -247,7 +247,7 @@ class SettingsTest {
     }
 
     @Test
-    void everySettingIsTestedWithAnotherValue() {
+    void everySettingHasNonDefaultTestValue() {
         assertThat(settings().map(SettingDefinition::path)).containsExactlyElementsOf(OTHERS.keySet());
     }
 
@@ -272,7 +272,7 @@ class SettingsTest {
 
     @ParameterizedTest
     @MethodSource("settings")
-    void liveSettingsChangeAndOthersDoNot(SettingDefinition setting) {
+    void onlyLiveSettingsCanChangeAtRuntime(SettingDefinition setting) {
         LiveSettings liveSettings = new LiveSettings(DEFAULTS);
         Map<String, String> change = Map.of(setting.path(), other(setting));
         if (setting.live()) {
@@ -286,14 +286,14 @@ class SettingsTest {
 
     @ParameterizedTest
     @MethodSource("settings")
-    void canonicalTextMeansTheSameValue(SettingDefinition setting) {
+    void settingValueRoundTripsThroughCanonicalText(SettingDefinition setting) {
         Object value = setting.type().read(other(setting)).orElseThrow();
         assertThat(setting.type().read(setting.type().write(value))).contains(value);
         assertThat(setting.type().read(setting.defaultText())).contains(setting.byDefault());
     }
 
     @Test
-    void environmentOverrulesTheFileAndTheCommandLineBoth() throws IOException {
+    void commandLineOverridesEnvironmentWhichOverridesFile() throws IOException {
         Path file = file("http:\n  port: 1\nresp:\n  port: 2\nexpiry:\n  batch: 3\n");
         SynapConfig config = SynapConfig.load(
                 file, Map.of("SYNAP_HTTP_PORT", "4", "SYNAP_RESP_PORT", "5"), List.of("http.port=6", "http.port=7"));
@@ -304,7 +304,7 @@ class SettingsTest {
     }
 
     @Test
-    void withoutAFileTheOneInTheWorkingFolderIsTakenAndElseTheDefaults(@TempDir Path working) throws IOException {
+    void configFileLookupFallsBackToWorkingDirectoryThenDefaults(@TempDir Path working) throws IOException {
         assertThat(SynapConfig.load(null, working, Map.of(), List.of())).isEqualTo(SynapConfig.defaults());
         Files.writeString(working.resolve("config.yml"), "http: {port: 1}");
         assertThat(SynapConfig.load(null, working, Map.of(), List.of()).http().port())
@@ -325,7 +325,7 @@ class SettingsTest {
     }
 
     @Test
-    void sizesTimesAndPathsAreTakenAsPeopleWriteThem() {
+    void sizeUnitsDurationsAndTildePathsAreParsed() {
         SynapConfig config = load(
                 Map.of("SYNAP_MEMORY_MAX", "512MiB"),
                 List.of(
@@ -341,14 +341,14 @@ class SettingsTest {
     }
 
     @Test
-    void memoryIsAShareOfTheContainersAndNeverBelowTheLeast() {
+    void memoryShareIsSixtyPercentOfContainerAndAtLeast16Mb() {
         assertThat(ContainerMemory.share(1000L << 20)).isEqualTo(600L << 20);
         assertThat(ContainerMemory.share(1 << 20)).isEqualTo(16 << 20);
         assertThat(SynapConfig.defaults().memory().limitBytes()).isGreaterThan(16 << 20);
     }
 
     @Test
-    void autoNamesAndCountsAreResolved() {
+    void autoEventLoopCountResolvesToPositiveNumber() {
         ServerConfig server = SynapConfig.defaults().server();
         assertThat(server.eventLoopCount()).isPositive();
     }

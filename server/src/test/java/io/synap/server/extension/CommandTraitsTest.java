@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What the server does for commands that are slow, ask an AI model, are public, or are for administrators. */
+/** Tests how the server handles slow, AI, public and admin-only extension commands. */
 @Timeout(120)
 class CommandTraitsTest {
     private static final StubLogCommand AI = StubLogCommand.of("POST", AiProviderDescriptors.TEST_AI);
@@ -70,7 +70,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void slowCommandsHoldUpNeitherReadsNorTheirConnection() {
+    void slowCommandsDoNotBlockReadsOnTheSameConnection() {
         Semaphore answers = new Semaphore(0);
         AI.answers(server, _ -> {
             answers.acquireUninterruptibly();
@@ -89,7 +89,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void aSlowCommandLearnsThatItsClientHasLeft() throws IOException {
+    void slowCommandDetectsAClientDisconnect() throws IOException {
         Queue<ExtensionRequest.Caller> callers = new ConcurrentLinkedQueue<>();
         Semaphore answers = new Semaphore(0);
         AI.answers(server, request -> {
@@ -113,7 +113,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void allTransportsShareTheRateOfAiRequests() {
+    void aiRateLimitIsSharedByAllTransports() {
         try (LogServerFixture limited = LogServerFixture.start("rate_limit.enabled=true", "rate_limit.preset=public");
                 SynapClient client = connect(limited)) {
             AI.answers(limited, _ -> DONE);
@@ -143,7 +143,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void everySiteMayLeadToAPublicRouteAndNoneMayReadIt() {
+    void publicRouteAcceptsCrossSiteRequestsButAllowsNoCorsReads() {
         PUBLIC.answers(
                 server,
                 request -> ExtensionReply.of(
@@ -169,7 +169,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void thePathOfAPublicRouteIsNeitherLoggedNorCounted() {
+    void secretInAPublicRoutePathAppearsInNoLogOrMetric() {
         Queue<String> lines = new ConcurrentLinkedQueue<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
@@ -199,7 +199,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void aHandlerKnowsItsCallerAndWritesToTheAuditLog() {
+    void handlerGetsTheCallerAddressAndCanWriteAuditEvents() {
         CompletableFuture<String> address = new CompletableFuture<>();
         PUBLIC.answers(server, request -> {
             request.caller().audit("share.tried", Map.of("id", "4711"));
@@ -213,7 +213,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void allRightsOnLogsDoNotAdministerTheServer() {
+    void fullLogsGrantDoesNotAllowAdminCommands() {
         String path =
                 StubLogCommand.of("GET", AiProviderDescriptors.LIST_BREAKERS).path();
         String grant = "{\"permissions\":[{\"resource\":\"logs\",\"actions\":[\"*\"]}],\"username\":\"ann\"}";

@@ -18,13 +18,13 @@ final class DisabledExtensionsTest {
     private static final Pattern LOADED =
             Pattern.compile("] io\\.synap\\.(?:logs|jobs|monitoring|alerting|analysis)\\.([\\w.]+)");
 
-    /** Replies show these also while the extensions are off: in routes, permissions and metrics. */
+    /** The classes that routes, permissions and metrics need even while the extensions are disabled. */
     private static final Pattern DECLARATION =
             Pattern.compile("descriptor\\..*|.*(Extension|Counters|BuiltInJobType|IngestProblem)");
 
     @Test
     @Tag("ci")
-    void aServerLoadsOnlyTheirDeclarations(@TempDir Path folder) throws IOException, InterruptedException {
+    void serverLoadsOnlyDeclarationClassesOfDisabledExtensions(@TempDir Path folder) throws IOException, InterruptedException {
         Path log = folder.resolve("classes.log");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

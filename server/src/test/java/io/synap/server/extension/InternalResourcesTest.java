@@ -29,7 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The server's own rooms, queues and commands are not the users'. All tests run after a restart. JSON is written with single quotes. */
+/**
+ * Tests that internal rooms, queues and commands are protected from users. All tests run after a restart. JSON is
+ * written with single quotes.
+ */
 final class InternalResourcesTest {
     private static final String ADMIN = "the-key-of-the-administrator";
     private static final String CHANNEL = "{logs}:notifications:shop:ops";
@@ -131,7 +134,7 @@ final class InternalResourcesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {CHANNEL, "{logs}:benchmark:1", "{logs}:jobs:hook", "{logs}:jobs:HEALTH_CHECK"})
-    void aWildcardChangesNoQueueThatTheServerConsumes(String queue) throws IOException {
+    void wildcardGrantCannotModifyQueuesThatTheServerConsumes(String queue) throws IOException {
         assertOnlyInspects(operator, queue, queue.contains(":jobs:"));
 
         String missing = "write on queue:" + queue;
@@ -162,7 +165,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void aWildcardReadsLogRoomsAndServesTheJobsOfWorkers() throws IOException {
+    void wildcardGrantAllowsReadingLogRoomsAndUsingWorkerJobQueues() throws IOException {
         assertThat(redis(operator, "MULTI", "QPUBLISH {logs}:jobs:mail letter", "EXEC", "QRECEIVE {logs}:jobs:mail w"))
                 .contains("letter");
         ask(operator, "GET", "streams/" + server.store().rooms("shop").input().name() + "/events", "")
@@ -171,7 +174,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void onlyAReaderRedirectsWaitingJobs() {
+    void changingAJobWebhookUrlRequiresReadPermissionOnItsQueue() {
         String blind = key("queue:{logs}:jobs:moved", "write", "configure");
         String first = "'url':'" + server.url("/") + "'}";
         String other = "{'url':'" + server.url("/other") + "'}";
@@ -186,12 +189,12 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void aWaitingJobKeepsItsMessageId() {
+    void waitingJobKeepsItsMessageIdAfterARestart() {
         assertThat(waitingJob.path("message_id").asText()).isEqualTo("1");
     }
 
     @Test
-    void anInspectorSeesMessagesAndConsumesNone() throws IOException {
+    void inspectPermissionAllowsPeekingButNotConsuming() throws IOException {
         redis(operator, "QCREATE orders", "QPUBLISH orders book");
 
         assertOnlyInspects(inspector, "orders", true);
@@ -205,7 +208,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void listsMarkInternalNames() throws IOException {
+    void listingsFlagInternalQueuesAndRooms() throws IOException {
         for (String list : List.of("queues", "streams")) {
             assertThat(ask(ADMIN, "GET", list, "").ok().path("data"))
                     .isNotEmpty()
@@ -233,7 +236,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void deletingNeedsForce() throws IOException {
+    void deletingAnInternalQueueOrRoomRequiresForce() throws IOException {
         String name = "{logs}:spare";
         BlockingQueues<String> queues = server.client().queues().blocking();
         BlockingRooms<String> rooms = server.client().rooms().blocking();
@@ -256,7 +259,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void aChannelDeliversAfterItsQueueWasDeleted() throws IOException {
+    void alertChannelDeliversAfterItsQueueWasDeleted() throws IOException {
         server.client().queues().blocking().forceDelete(CHANNEL);
 
         ask(ADMIN, "GET", "projects/shop/alerts/channels", "").ok();

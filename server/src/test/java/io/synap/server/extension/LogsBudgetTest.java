@@ -67,7 +67,7 @@ return new String(letters);
     }
 
     @Test
-    void largestProjectsLoseTheirOldestRecordsAndAQuietOneNone() {
+    void storageBudgetEvictsOldestRecordsOnlyFromTheLargestProjects() {
         try (LogServerFixture server =
                 LogServerFixture.start("logs.stored_bytes_max=8mb", "logs.project_ceilings={capped: 1mb}")) {
             String quiet = server.newProject();
@@ -87,7 +87,7 @@ return new String(letters);
     }
 
     @Test
-    void projectWithoutRetentionIsRefusedAtItsCeilingAndLosesNothing() {
+    void projectWithoutRetentionRejectsUploadsAtItsLimitInsteadOfEvicting() {
         try (LogServerFixture server = LogServerFixture.start("logs.project_bytes_max=1mb")) {
             server.post("/api/v1/projects", "{\"id\":\"audit\",\"retention_bytes\":0}")
                     .ok();
@@ -104,7 +104,7 @@ return new String(letters);
     }
 
     @Test
-    void fullBacklogLeavesMemoryForOtherProjectsAndTheirNumberIsBounded() {
+    void fullBacklogDoesNotStarveOtherProjectsAndProjectCountIsBounded() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb", "logs.worker_threads=0")) {
             String busy = PROJECTS + server.newProject() + "/logs";
 
@@ -119,7 +119,7 @@ return new String(letters);
     }
 
     @Test
-    void jobsAreRefusedAtTheirShareAlsoWithQueueCommands() {
+    void jobStorageLimitAlsoAppliesToQueueCommands() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             for (String type : List.of("busy", "quiet")) {
                 server.post(JOBS, "{\"type\":\"" + type + "\",\"handler\":\"worker\"}")
@@ -144,7 +144,7 @@ return new String(letters);
     }
 
     @Test
-    void builtInJobsRunWhileOtherTypesFillTheShare() {
+    void builtInJobsRunWhenTheJobStorageBudgetIsFull() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             jobs.run(LARGE_JOB);
@@ -157,7 +157,7 @@ return new String(letters);
     }
 
     @Test
-    void resultsOfJobsFromQueueCommandsDoNotFillTheShare() {
+    void resultsOfDirectlyPublishedJobsDoNotExhaustTheJobBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             for (int job = 1; job <= 300; job++) {
@@ -176,7 +176,7 @@ return new String(letters);
     }
 
     @Test
-    void dataOfABenchmarkDoesNotCount() {
+    void benchmarkDataDoesNotCountTowardsTheStorageBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             var rooms = server.client().rooms().blocking();
             rooms.getOrCreate("{logs}:benchmark:b");
@@ -214,7 +214,7 @@ return new String(letters);
 
     @Test
     @Tag("ci")
-    void unreadExportGivesItsThreadToAProjectThatWaits() throws IOException {
+    void stalledExportReleasesItsThreadToAWaitingProject() throws IOException {
         List<Socket> unread = new ArrayList<>();
         try (LogServerFixture server =
                 LogServerFixture.start("logs.heap_bytes_max=8mb", "http.idle_timeout_seconds=3600")) {
@@ -240,7 +240,7 @@ return new String(letters);
 
     @Test
     @Tag("ci")
-    void evictionsAndTheCeilingSurviveAFailover(@TempDir Path data) throws IOException {
+    void evictionsAndTheProjectSizeLimitSurviveAFailover(@TempDir Path data) throws IOException {
         List<LogServerFixture> members = new ArrayList<>(
                 LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb", "logs.history_memory_bytes=0"));
         try {

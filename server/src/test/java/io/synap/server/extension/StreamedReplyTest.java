@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Answers that a handler writes while they are sent. */
+/** Tests responses that are streamed while the handler writes them. */
 @Timeout(120)
 class StreamedReplyTest {
     private static final StubLogCommand STREAM = StubLogCommand.of("GET", LogExportDescriptors.EXPORT_ANALYSIS_HTML);
@@ -56,7 +56,7 @@ class StreamedReplyTest {
         server.close();
     }
 
-    /** Writes until that fails. */
+    /** A writer that writes until a write fails. */
     private static final class Endless implements ExtensionReply.Writer {
         final AtomicLong megabytes = new AtomicLong();
         final CompletableFuture<String> failure = new CompletableFuture<>();
@@ -92,8 +92,8 @@ class StreamedReplyTest {
                 .join();
     }
 
-    /** The second piece is written only after the client has the first. */
-    private static void piecesArriveAtOnceAndAFailureShows(LogServerFixture at, TestHttpClient client, String root)
+    /** The second chunk is written only after the client has received the first. */
+    private static void assertChunksAreFlushedAndFailureAbortsResponse(LogServerFixture at, TestHttpClient client, String root)
             throws IOException {
         for (boolean fails : List.of(true, false)) {
             Semaphore read = new Semaphore(0);
@@ -119,8 +119,8 @@ class StreamedReplyTest {
         }
     }
 
-    /** With HTTP/2, they share a connection. */
-    private static void aFailureSparesAnotherAnswer(LogServerFixture at, TestHttpClient client, String root)
+    /** With HTTP/2, both responses share a connection. */
+    private static void assertFailureDoesNotAffectAnotherResponse(LogServerFixture at, TestHttpClient client, String root)
             throws IOException {
         Semaphore failed = new Semaphore(0);
         writes(at, out -> {
@@ -130,14 +130,14 @@ class StreamedReplyTest {
         });
         HttpResponse<InputStream> other = open(client, root);
         try {
-            piecesArriveAtOnceAndAFailureShows(at, client, root);
+            assertChunksAreFlushedAndFailureAbortsResponse(at, client, root);
         } finally {
             failed.release();
         }
         assertThat(other.body()).hasContent("z");
     }
 
-    private static void aDepartureEndsTheWriter(LogServerFixture at, TestHttpClient client, String root)
+    private static void assertDisconnectStopsWriter(LogServerFixture at, TestHttpClient client, String root)
             throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
@@ -145,7 +145,7 @@ class StreamedReplyTest {
         assertThat(writer.failure.join()).contains("disconnected");
     }
 
-    private static void withoutChunksOnlyAWholeAnswerEndsNormally(LogServerFixture at, LogServerFixture through)
+    private static void assertUnchunkedResponseClosesCleanlyOnlyIfComplete(LogServerFixture at, LogServerFixture through)
             throws IOException {
         writes(at, out -> out.write(MEGABYTE));
         try (Socket socket = send(through, "1.0", "")) {
@@ -166,7 +166,7 @@ class StreamedReplyTest {
         }
     }
 
-    private static void aStallEndsWriterAndConnection(LogServerFixture at, LogServerFixture through)
+    private static void assertStalledClientEndsWriterAndConnection(LogServerFixture at, LogServerFixture through)
             throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
@@ -186,7 +186,7 @@ class StreamedReplyTest {
     }
 
     @Test
-    void aLongAnswerArrivesUnchangedAndIsCounted() {
+    void largeResponseArrivesIntactAndIsCountedInMetrics() {
         byte[] body = new byte[3_000_017];
         new Random(1).nextBytes(body);
         writes(server, out -> {
@@ -213,14 +213,14 @@ class StreamedReplyTest {
     }
 
     @Test
-    void overHttp1() throws IOException {
-        piecesArriveAtOnceAndAFailureShows(server, http, server.url(""));
-        aDepartureEndsTheWriter(server, http, server.url(""));
-        withoutChunksOnlyAWholeAnswerEndsNormally(server, server);
+    void http1StreamsChunksAndPropagatesFailuresAndDisconnects() throws IOException {
+        assertChunksAreFlushedAndFailureAbortsResponse(server, http, server.url(""));
+        assertDisconnectStopsWriter(server, http, server.url(""));
+        assertUnchunkedResponseClosesCleanlyOnlyIfComplete(server, server);
     }
 
     @Test
-    void overTlsAndHttp2(@TempDir Path folder) throws Exception {
+    void tlsAndHttp2StreamsIsolateFailuresAndDetectDisconnects(@TempDir Path folder) throws Exception {
         TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("server", Duration.ofDays(20));
         TlsFiles trusting = new TlsFiles(Optional.of(authority.authority()), Optional.empty());
@@ -235,15 +235,15 @@ class StreamedReplyTest {
             }
             for (HttpClient.Version version : HttpClient.Version.values()) {
                 try (TestHttpClient client = new TestHttpClient(version, trusting.context())) {
-                    aFailureSparesAnotherAnswer(secure, client, "https://localhost:" + secure.port());
-                    aDepartureEndsTheWriter(secure, client, "https://localhost:" + secure.port());
+                    assertFailureDoesNotAffectAnotherResponse(secure, client, "https://localhost:" + secure.port());
+                    assertDisconnectStopsWriter(secure, client, "https://localhost:" + secure.port());
                 }
             }
         }
     }
 
     @Test
-    void theConnectionServesFurtherRequests() throws IOException {
+    void connectionServesPipelinedRequestsAfterAStreamedResponse() throws IOException {
         writes(server, out -> out.write(MEGABYTE));
         String more = "HEAD " + STREAM.path() + " HTTP/1.1\r\nHost: localhost\r\n\r\n"
                 + "GET /health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -254,7 +254,7 @@ class StreamedReplyTest {
     }
 
     @Test
-    void aFailureBeforeTheFirstPieceIsAnErrorAndHeadWritesNothing() {
+    void failureBeforeTheFirstChunkReturnsAnErrorAndHeadSkipsTheWriter() {
         writes(server, out -> {
             out.write('a');
             throw ExtensionRequest.invalid("no such column");
@@ -268,14 +268,14 @@ class StreamedReplyTest {
     }
 
     @Test
-    void aClientThatStallsFreesItsThread() throws IOException {
+    void stalledClientTimesOutAndReleasesTheWriterThread() throws IOException {
         try (LogServerFixture hasty = LogServerFixture.start(HASTY)) {
-            aStallEndsWriterAndConnection(hasty, hasty);
+            assertStalledClientEndsWriterAndConnection(hasty, hasty);
         }
     }
 
     @Test
-    void streamsDoNotHoldUpReadsAndEndWithTheServer() throws IOException {
+    void streamedResponsesDoNotBlockReadsAndEndOnShutdown() throws IOException {
         List<Socket> sockets = new ArrayList<>();
         List<Endless> writers = new ArrayList<>();
         try (LogServerFixture own = LogServerFixture.start()) {
@@ -296,7 +296,7 @@ class StreamedReplyTest {
 
     @Test
     @Tag("nightly")
-    void throughAnotherMemberOfACluster(@TempDir Path folder) throws IOException {
+    void followerForwardsStreamedResponsesFromTheLeader(@TempDir Path folder) throws IOException {
         List<String> nodes = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             nodes.add("n" + i + "@127.0.0.1:" + TestPorts.free());
@@ -309,10 +309,10 @@ class StreamedReplyTest {
                     first.get("/api/v1/cluster").ok().path("leader").asText().equals("n0");
             LogServerFixture leader = firstLeads ? first : second;
             LogServerFixture follower = firstLeads ? second : first;
-            piecesArriveAtOnceAndAFailureShows(leader, http, follower.url(""));
-            aDepartureEndsTheWriter(leader, http, follower.url(""));
-            withoutChunksOnlyAWholeAnswerEndsNormally(leader, follower);
-            aStallEndsWriterAndConnection(leader, follower);
+            assertChunksAreFlushedAndFailureAbortsResponse(leader, http, follower.url(""));
+            assertDisconnectStopsWriter(leader, http, follower.url(""));
+            assertUnchunkedResponseClosesCleanlyOnlyIfComplete(leader, follower);
+            assertStalledClientEndsWriterAndConnection(leader, follower);
             assertThat(follower.send("HEAD", STREAM.path(), "").status()).isEqualTo(200);
             StubLogCommand operation = StubLogCommand.of("GET", AiProviderDescriptors.LIST_BREAKERS);
             operation.answers(leader, _ -> ExtensionReply.of(Map.of("from", "the leader")));

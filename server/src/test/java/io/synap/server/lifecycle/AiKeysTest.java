@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Where the keys of AI providers come from, and that nothing shows them. */
+/** Tests how the API keys of AI providers are configured, and that they never leak. */
 @Timeout(120)
 class AiKeysTest {
     private static final String SECRET = KEY.substring(KEY.length() - 10);
@@ -49,7 +49,7 @@ class AiKeysTest {
     }
 
     @Test
-    void keyInTheEnvironmentOffersItsProviderAndChoosesNothing() {
+    void apiKeyInEnvironmentRegistersProviderWithoutMakingItDefault() {
         Map<String, String> keys = Map.of(
                 "OPENAI_API_KEY", "a", "ANTHROPIC_API_KEY", "b", "GEMINI_API_KEY", "c", "OPENROUTER_API_KEY", "d");
         AiSettings found = ExtensionConfigMapper.ai(load().logs().ai(), keys);
@@ -67,7 +67,7 @@ class AiKeysTest {
     }
 
     @Test
-    void wrongDeclarationIsExplainedWithoutTheKey(@TempDir Path folder) throws IOException {
+    void providerConfigErrorDoesNotLeakTheApiKey(@TempDir Path folder) throws IOException {
         for (String[] wrong : new String[][] {
             {"{a: {type: openia, key: KEY}}", "a: type must be openai"},
             {"{a: {type: openai, key:KEY}}", "a mapping of names to providers"},
@@ -93,7 +93,7 @@ class AiKeysTest {
     }
 
     @Test
-    void keyIsInNoAnswerLogOrTraceAlsoIfTheProviderRepeatsIt() throws Exception {
+    void apiKeyEchoedByProviderNeverAppearsInResponsesLogsOrTraces() throws Exception {
         FakeAiProvider.Model model = FakeAiProvider.newModel()
                 .fail(500, "{\"error\":{\"message\":\"no access for " + KEY + "\"}}")
                 .fail(200, "data: {\"choices\":\"" + KEY + "\"}\n\n")

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Every command of the Redis protocol and of a client in the same process asks whether it may be executed. */
+/** Every Redis command and every command of an embedded client goes through the permission check. */
 class CommandPermissionTest {
     private static final List<AccessControl.Rule> NOTHING =
             List.of((command, client) -> new SynapException(ErrorCode.NO_PERMISSION));
@@ -46,7 +46,7 @@ class CommandPermissionTest {
     }
 
     @Test
-    void everyRedisCommandIsRefused() throws IOException {
+    void denyAllRuleRejectsEveryRedisCommand() throws IOException {
         try (RespClient client = new RespClient(server.respPort())) {
             for (CommandSpec spec : CommandCatalogue.ALL) {
                 if (!spec.redisName().isEmpty()) {
@@ -69,7 +69,7 @@ class CommandPermissionTest {
     }
 
     @Test
-    void everyCommandOfAnEmbeddedClientIsRefused() {
+    void denyAllRuleRejectsEveryEmbeddedClientCommand() {
         try (SynapClient client = SynapClient.over(server.transport(), new ClientOptions())) {
             for (CommandSpec spec : CommandCatalogue.ALL) {
                 if (spec.isNamed()) {

@@ -46,7 +46,7 @@ class GrafanaDashboardsTest {
     private static final Path RULES = GRAFANA.resolve("prometheus/rules/synap.yml");
     private static final Path RUNBOOK = Path.of("..", "docs", "operations", "alerts.md");
 
-    /** What Prometheus itself adds. */
+    /** Metrics that Prometheus generates itself. */
     private static final Set<String> OF_PROMETHEUS = Set.of("up", "ALERTS");
 
     private static final Set<String> KEYWORDS = Set.of("and", "or", "unless", "offset", "bool");
@@ -189,7 +189,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void theRegistryAcceptsEveryFamily() {
+    void allMetricFamiliesAreScrapedWithoutFailures() {
         assertThat(List.of(
                         scrape(),
                         replica.ask("GET /metrics").asText(),
@@ -198,14 +198,14 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void namesOfMetricsAreFoundInQueries() {
+    void metricNamesAreExtractedFromPromQl() {
         assertThat(metricsOf("topk(5, sum by (le) (rate(a_total{b=\"c\"}[5m] offset 1h)) / ignoring (d) e) or up >"
                         + " 4 * 3600"))
                 .containsExactlyInAnyOrder("a_total", "e");
     }
 
     @Test
-    void everyQueryIsAboutMetricsThatExist() throws IOException {
+    void dashboardAndRuleQueriesUseOnlyExportedMetrics() throws IOException {
         Set<String> asked = new TreeSet<>();
         for (JsonNode dashboard : dashboards()) {
             dashboard.findValuesAsText("expr").forEach(query -> asked.addAll(metricsOf(query)));
@@ -229,7 +229,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void panelsHaveTheirOwnIdAndSayWhatTheyShow() throws IOException {
+    void panelsHaveUniqueIdsAndADescription() throws IOException {
         for (JsonNode dashboard : dashboards()) {
             List<JsonNode> panels = new ArrayList<>();
             dashboard.path("panels").forEach(panels::add);
@@ -244,7 +244,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void everyAlertHasItsPartOfTheRunbook() throws IOException {
+    void everyAlertLinksToItsRunbookSection() throws IOException {
         List<String> headings = Files.readAllLines(RUNBOOK).stream()
                 .filter(line -> line.startsWith("## Synap"))
                 .map(line -> line.substring(3))
@@ -258,7 +258,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void reachedLimitIsCountedUnderItsSetting() throws Exception {
+    void limitsReachedMetricIsLabeledWithTheSettingName() throws Exception {
         String series = "synap_limits_reached_total{limit=\"limits.queues_max\"} ";
         assertThat(client.ask(server, "PUT /api/v1/queues/another {}")
                         .path("code")
@@ -271,7 +271,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void roomsOfRequestsUseUpNoLabels() throws Exception {
+    void perRequestRoomsAreReportedUnderTheLabelOther() throws Exception {
         assertThat(client.ask(server, "PUT /api/v1/streams/request_17 {}")
                         .path("http_status")
                         .asInt())
@@ -282,14 +282,14 @@ class GrafanaDashboardsTest {
 
     @Test
     @Tag("ci")
-    void prometheusAcceptsItsFiles() throws Exception {
+    void promtoolAcceptsConfigAndPassesRuleTests() throws Exception {
         promtool("", "check", "config", "prometheus.yml");
         promtool("", "test", "rules", "tests/synap.yml");
     }
 
     @Test
     @Tag("ci")
-    void prometheusFindsOnlyKnownFaultsInTheMetrics() throws Exception {
+    void promtoolReportsOnlyTheKnownMetricLintWarning() throws Exception {
         // Its name is older than the convention.
         assertThat(promtool(scrape(), "check", "metrics").lines())
                 .containsExactly("synap_kv_keys_total non-counter metrics should not have \"_total\" suffix");
@@ -330,7 +330,7 @@ class GrafanaDashboardsTest {
         }
     }
 
-    /** The answer of Prometheus; empty before it listens. */
+    /** Returns the response of Prometheus, or an empty string if it is not listening yet. */
     private static String query(String address, String query) {
         URI uri = URI.create("http://" + address + "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8));
         return HTTP.sendAsync(TestRequest.to(uri))

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients see while a shard transaction locks the shard of the names with {held} for long, as a script does. */
+/** Tests client requests while a long shard transaction, such as a script, locks the shard of the hash tag {held}. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LockedShardTest {
     private static final int SHARD = HashSlots.shardOf("held".getBytes(StandardCharsets.UTF_8));
@@ -109,7 +109,7 @@ class LockedShardTest {
     }
 
     @Test
-    void requestsWaitAndSeeAllOfTheUnit() throws IOException {
+    void requestsWaitForTheLockAndSeeTheWholeTransaction() throws IOException {
         Hold hold = new Hold(50_000);
         CompletableFuture<JsonNode> value = ask("GET /api/v1/kv/" + HELD + "n");
         CompletableFuture<JsonNode> names = ask("POST /api/v1/command {\"command\":\"kv.keys\",\"payload\":{}}");
@@ -135,7 +135,7 @@ class LockedShardTest {
     }
 
     @Test
-    void longDeletionThatHasBegunWaitsForItsOtherKeys() {
+    void startedMultiKeyDeleteWaitsForKeysInTheLockedShard() {
         server.redis("MSET", "first", "1", "{held}second", "2");
         CompletableFuture<JsonNode> deletion;
         try (var _ = new Hold(0)) {
@@ -149,7 +149,7 @@ class LockedShardTest {
 
     /** A command that starts again after each long script would never end. */
     @Test
-    void largeResultKeepsItsProgressWhileItsDestinationIsHeld() {
+    void stagedCollectionWriteKeepsProgressWhileDestinationShardIsLocked() {
         int count = CollectionReplacement.STAGED_ITEMS_MIN;
         ShardAccessor access = node.newAccess();
         access.coalesceWakeUpsOn(Runnable::run);
@@ -177,7 +177,7 @@ class LockedShardTest {
     }
 
     @Test
-    void namedCommandLeavesARoomAloneWhileAScriptSharesItsEventLoop() throws IOException {
+    void kvDelDoesNotDeleteAStreamWhileAScriptRunsOnTheSameEventLoop() throws IOException {
         server.redis("XADD", "beside", "1-1", "data", "kept");
         long keys = node.engine().keyCount();
         CompletableFuture<JsonNode> script = ask("""
@@ -197,7 +197,7 @@ class LockedShardTest {
     }
 
     @Test
-    void requestsAreRefusedAfterTheLimit() {
+    void requestsFailWithBusyAfterTheBusyThreshold() {
         try (Hold _ = new Hold(50)) {
             assertThat(server.redis("INCR", "{held}n")).asString().contains("BUSY Redis is busy running a script");
             assertThat(server.redis("KEYS", "*")).asString().contains("BUSY");
@@ -213,7 +213,7 @@ class LockedShardTest {
 
     @Test
     @Tag("nightly")
-    void subscriptionThatAwaitsTheFirstAnalysisOutlastsTheLimit() throws Exception {
+    void idleAnalysisSubscriptionSurvivesTheBusyThreshold() throws Exception {
         server.ask("POST /api/v1/projects {\"id\":\"p\"}");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/analyses/stream");
         try (TestHttpClient http = new TestHttpClient();
@@ -230,7 +230,7 @@ class LockedShardTest {
     }
 
     @Test
-    void blockedClientsAndSubscriptionsOutlastTheLimit() throws Exception {
+    void blockedClientsAndSubscriptionsSurviveTheBusyThreshold() throws Exception {
         server.redis("XADD", "{held}room", "1-1", "data", "before");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/streams/" + HELD + "room/events/live");
         try (TestHttpClient http = new TestHttpClient();

@@ -39,14 +39,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 final class MemberDivergenceTest {
     private static final List<String> NAMES = List.of("n0", "n1", "n2");
-    /** So many that each shard has some. */
+    /** Enough keys to populate every shard. */
     private static final int KEYS = 1_000;
 
     @TempDir
     Path folder;
 
     private final Map<String, TestServer> servers = new ConcurrentHashMap<>();
-    /** What each server has loaded last. */
+    /** The storage that each server opened most recently. */
     private final Map<String, NodeStorage> loaded = new ConcurrentHashMap<>();
 
     @BeforeEach
@@ -137,7 +137,7 @@ final class MemberDivergenceTest {
         return names;
     }
 
-    /** How often a member has told the leader that its data differs. */
+    /** Returns how many times a member has reported divergence to the leader. */
     private int reports(String leader, String member) {
         try (TestHttpClient client = new TestHttpClient()) {
             URI metrics = URI.create("http://" + server(leader).httpAddress() + "/metrics");
@@ -151,7 +151,7 @@ final class MemberDivergenceTest {
     }
 
     @Test
-    void aMemberThatDiffersCopiesTheLeader() throws IOException {
+    void divergedFollowerResyncsFromTheLeader() throws IOException {
         List<String> names = fill();
         String leader = names.getFirst();
         String different = names.get(1);
@@ -173,7 +173,7 @@ final class MemberDivergenceTest {
     }
 
     @Test
-    void nobodyCopiesALeaderThatDiffersFromAllOthers() {
+    void followersDoNotResyncFromADivergedLeader() {
         List<String> names = fill();
         Map<String, NodeStorage> before = Map.copyOf(loaded);
 

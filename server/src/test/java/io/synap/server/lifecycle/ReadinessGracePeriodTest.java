@@ -16,7 +16,7 @@ class ReadinessGracePeriodTest {
     }
 
     @Test
-    void electionIsToleratedAndIsolationIsNot() {
+    void leaderlessNodeStaysReadyOnlyDuringTheGracePeriod() {
         assertThat(period.observe(true)).isTrue();
 
         nanos.addAndGet(ReadinessGracePeriod.NANOS - 1);

@@ -46,10 +46,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server refuses and does in each role, with all its parts. */
+/** Tests which commands a full server accepts and rejects in each replication role. */
 @Timeout(120)
 final class ServerRoleTest {
-    /** Their own tests run them. */
+    /** Commands that change the role. Other tests cover them. */
     private static final Set<String> CHANGE_ROLE =
             Set.of("REPLICAOF", "SLAVEOF", "replication.follow", "replication.promote");
 
@@ -119,7 +119,7 @@ final class ServerRoleTest {
     }
 
     @Test
-    void everyTransportRefusesWhatTheRoleDoesNotAllow() throws Exception {
+    void everyTransportRejectsCommandsNotAllowedInTheCurrentRole() throws Exception {
         List<String> wrong = new ArrayList<>();
         TestServer server = startLoading();
         try (Closeable _ = server::close) {
@@ -172,7 +172,7 @@ final class ServerRoleTest {
         }
     }
 
-    /** Some write although others of the same name do not. */
+    /** Some commands write only with certain subcommands or arguments. */
     @Test
     void aReplicaRefusesEveryFormOfACommandThatWrites() throws Exception {
         TestServer server = startReplica();
@@ -209,7 +209,7 @@ final class ServerRoleTest {
 
     /** The setting makes the server one that other machines can reach. */
     @Test
-    void aReplicaLetsNobodyInUntilItHasReceivedAccounts() throws Exception {
+    void replicaRejectsClientsUntilAccountsAreReplicated() throws Exception {
         TestServer primary = start();
         TestServer replica = startReplica("http.trusted_proxies=127.0.0.1");
         try (Closeable _ = primary::close;
@@ -229,7 +229,7 @@ final class ServerRoleTest {
     }
 
     @Test
-    void clientsOfAReplicaWaitForWhatThePrimarySends() throws Exception {
+    void blockingReadOnReplicaIsWokenByReplicatedEvent() throws Exception {
         TestServer replica = startReplica();
         try (Closeable _ = replica::close;
                 RespClient client = new RespClient(replica.respPort())) {
@@ -248,9 +248,9 @@ final class ServerRoleTest {
         }
     }
 
-    /** Another server on the machine can have it: most servers have no replicas. */
+    /** Another server on the machine may hold the port, and most servers have no replicas. */
     @Test
-    void aServerStartsWithoutThePortForReplicas() throws Exception {
+    void serverStartsWhenReplicationPortIsInUse() throws Exception {
         TestServer server = start("replication.port=" + silent.getLocalPort());
         try (Closeable _ = server::close;
                 RespClient client = new RespClient(server.respPort())) {

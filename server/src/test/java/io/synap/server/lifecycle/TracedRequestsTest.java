@@ -105,7 +105,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void aWriteOverHttpContinuesTheTraceOfItsClientAndWaitsForTheLog() throws Exception {
+    void httpWriteSpanContinuesClientTraceAndHasFsyncChildSpan() throws Exception {
         assertThat(send("PUT", "/api/v1/kv/secret-name", "{\"value\":1}")).contains("version");
         SpanData request = span("PUT /api/v1/kv/{key}");
         assertThat(request.getTraceId()).isEqualTo(TRACE);
@@ -118,7 +118,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void aMistakeOfTheClientIsNoFaultOfTheServer() throws Exception {
+    void clientErrorLeavesSpanStatusUnset() throws Exception {
         assertThat(send("GET", "/api/v1/queues/none", "")).contains("QUEUE_NOT_FOUND");
         SpanData request = span("GET /api/v1/queues/{queue}");
         assertThat(request.getStatus().getStatusCode()).isEqualTo(StatusCode.UNSET);
@@ -126,7 +126,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void spansNeverContainAMethodThatTheClientHasInvented() throws Exception {
+    void unknownHttpMethodIsRecordedAsOtherInSpans() throws Exception {
         assertThat(send("SECRET", "/nowhere", "")).contains("ROUTE_NOT_FOUND");
         assertThat(span("HTTP").toString()).contains("_OTHER").doesNotContain("SECRET");
     }
@@ -174,7 +174,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void durationsInOpenMetricsNameATracedRequestOfEachTransport() throws Exception {
+    void latencyHistogramsHaveTraceExemplarsForHttpAndResp() throws Exception {
         send("GET", "/api/v1/kv/a", "");
         String overHttp = span("GET /api/v1/kv/{key}").getSpanId();
         try (Jedis jedis = new Jedis("127.0.0.1", server.respPort(), 60_000)) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class TransportLifecycleTest {
     @Test
-    void aSlowStartHasNoTimeout() throws Exception {
+    void listenerStartupIsAwaitedWithoutTimeout() throws Exception {
         Promise<Integer> listening = Promise.promise();
         FutureTask<Integer> start =
                 new FutureTask<>(() -> TransportLifecycle.await(listening.future(), "resp", "localhost", 1));
@@ -25,7 +25,7 @@ class TransportLifecycleTest {
     }
 
     @Test
-    void aFailureWithoutAMessageIsNamed() {
+    void startupFailureWithoutMessageReportsTheExceptionClass() {
         for (Throwable cause : List.of(new ClosedChannelException(), new OutOfMemoryError())) {
             assertThatThrownBy(() -> TransportLifecycle.await(Future.failedFuture(cause), "resp", "localhost", 1))
                     .hasMessageContaining(cause.getClass().getName())

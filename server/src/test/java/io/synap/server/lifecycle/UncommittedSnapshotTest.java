@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A leader takes a snapshot, or stops, while its state has an uncommitted operation. */
 final class UncommittedSnapshotTest {
-    /** The data of a member, without the others. */
+    /** The storage of a single cluster member that has no peers. */
     private static final class Member implements AutoCloseable {
         private final NodeStorage storage;
         private final ReplicatedLog log;
@@ -80,13 +80,16 @@ final class UncommittedSnapshotTest {
     @TempDir
     Path folder;
 
-    /** Longer than a snapshot of one key takes, and than the time between its looks at the log. */
+    /**
+     * Asserts that the snapshot stays pending for longer than both a one-key snapshot and the log polling interval
+     * take.
+     */
     private static void assertWaits(CompletableFuture<SnapshotInfo> snapshot) {
         assertThatThrownBy(() -> snapshot.get(1_500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
     }
 
     @Test
-    void itIsListedWhenTheOperationIsCommitted() throws Exception {
+    void snapshotCompletesOnlyAfterPendingOperationCommits() throws Exception {
         try (Member leader = new Member(folder)) {
             byte[] entry = leader.increment(1, 1);
             CompletableFuture<SnapshotInfo> snapshot = leader.kept.snapshots().snapshotNow();
@@ -115,7 +118,7 @@ final class UncommittedSnapshotTest {
     }
 
     @Test
-    void itIsAbandonedWhenAnotherOperationGetsTheSequence() throws Exception {
+    void snapshotIsDiscardedWhenNewLeaderOverwritesPendingOperation() throws Exception {
         try (Member former = new Member(folder.resolve("former"));
                 Member next = new Member(folder.resolve("next"))) {
             var _ = former.increment(1, 1);

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Clients of all protocols use a member that steps down repeatedly. No client sees uncommitted data, and no
- * acknowledged write is lost. -Dsynap.seed=N sets the requests, and -Dsynap.seconds=N for how long at least.
+ * acknowledged write is lost. -Dsynap.seed=N seeds the requests, and -Dsynap.seconds=N sets the minimum duration.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class UncommittedWritesTest {
@@ -55,7 +55,7 @@ class UncommittedWritesTest {
     private static final List<String> ROOM_AND_QUEUE =
             List.of("stream.create {'room':'r'}", "queue.create {'queue':'q'}");
 
-    /** What a client does until its connection ends. */
+    /** A client workload that runs until its connection closes. */
     private interface Client {
         void use(Random random) throws Exception;
     }
@@ -94,7 +94,7 @@ class UncommittedWritesTest {
     }
 
     @Test
-    void nobodyIsShownWhatTheMajorityRefuses() throws InterruptedException {
+    void clientsNeverSeeUncommittedWritesAcrossLeaderStepDowns() throws InterruptedException {
         List<Client> clients =
                 List.of(this::redis, this::redis, this::notices, this::web, this::web, this::socket, this::events);
         List<Thread> running = new ArrayList<>();
@@ -117,7 +117,7 @@ class UncommittedWritesTest {
         assertThat(isConclusive()).as("%s leaders, %s", leaders, marks).isTrue();
     }
 
-    /** Whether everything happened often enough. */
+    /** Returns whether the run has exercised every case often enough. */
     private boolean isConclusive() {
         return leaders.get() >= LEADERS_MIN && marks.isWellUsed();
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class ClusterProcessesTest {
     @Test
-    void anExitedMemberShowsItsExitCodeAndARunningOneItsThreads(@TempDir Path folder) throws IOException {
+    void harnessReportsExitCodeOfDeadMemberAndThreadDumpOfLiveMember(@TempDir Path folder) throws IOException {
         try (ClusterProcesses members = new ClusterProcesses(folder)) {
             members.get(2).kill();
 

@@ -152,7 +152,7 @@ class ComposeClusterTest {
         }
     }
 
-    /** The port of this machine that leads to a member. It changes when the container starts again. */
+    /** Returns the host port that is mapped to a member. It changes when the container restarts. */
     private String port(int member) {
         InspectContainerResponse container =
                 engine.inspectContainerCmd(container(member)).exec();

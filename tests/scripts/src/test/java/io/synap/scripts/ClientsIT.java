@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class ClientsIT {
     @Test
-    void typeScriptClientWorks() throws Exception {
+    void typeScriptClientTestSuitePasses() throws Exception {
         CheckoutProcessRunner.withNode("clients/typescript").assertTestsPass();
     }
 
@@ -36,7 +36,7 @@ final class ClientsIT {
     }
 
     @Test
-    void pythonClientWorks() throws Exception {
+    void pythonClientTestSuitePasses() throws Exception {
         CheckoutProcessRunner.require("python3");
 
         assertThat(CheckoutProcessRunner.in("clients/python").run("python3", "-m", "unittest"))

@@ -25,7 +25,7 @@ final class ConsoleIT {
 
     /** Only the preview of a file loads the log parser. */
     @Test
-    void bundleIsSmall() throws IOException {
+    void gzippedBundleStaysWithinSizeBudget() throws IOException {
         ByteArrayOutputStream pages = new ByteArrayOutputStream();
         ByteArrayOutputStream parser = new ByteArrayOutputStream();
         for (String name : names(BUNDLE)) {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class IncidentScorerIT {
     @Test
-    void scoringRulesHold() throws Exception {
+    void incidentScorerPythonUnitTestsPass() throws Exception {
         CheckoutProcessRunner.require("python3");
 
         assertThat(CheckoutProcessRunner.in("tests/incidents").run("python3", "-B", "-m", "unittest"))

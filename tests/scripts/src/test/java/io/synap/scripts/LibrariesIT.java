@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class LibrariesIT {
     @Test
-    void librariesThatWereWrittenForRedisWork() throws Exception {
+    void nodeLibrariesForRedisWorkAgainstSynap() throws Exception {
         CheckoutProcessRunner.withNode("tests/libraries").assertTestsPass();
     }
 

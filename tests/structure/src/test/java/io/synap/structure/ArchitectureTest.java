@@ -27,7 +27,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Who may know whom. ARCHITECTURE.md states the same rules in prose. */
+/** Checks the allowed dependencies between modules and packages. ARCHITECTURE.md states the same rules in prose. */
 @Tag("ci")
 final class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -35,7 +35,10 @@ final class ArchitectureTest {
             .withImportOption(location -> !location.contains("/raft/v1/")) // generated
             .importPackages("io.synap");
 
-    /** WebSockets, server-sent events and MCP are opened over HTTP, so they know it; it does not know them. */
+    /**
+     * WebSockets, server-sent events and MCP are opened over HTTP, so they may depend on the HTTP package, but not the
+     * reverse.
+     */
     private static final List<String> TRANSPORTS = List.of("websocket", "sse", "mcp", "resp", "embedded");
 
     /** The server's top-level packages, from the lowest layer to the highest. Packages of one layer may import each other. */
@@ -48,7 +51,7 @@ final class ArchitectureTest {
             List.of("lifecycle"),
             List.of("cli"));
 
-    /** It runs in the Vert.x of an application. */
+    /** The middleware runs in an application's own Vert.x instance. */
     private static final DescribedPredicate<JavaClass> VERTX_MIDDLEWARE =
             describe("the middleware for Vert.x", type -> type.getName().startsWith("io.synap.middleware.Vertx"));
 
@@ -81,7 +84,7 @@ final class ArchitectureTest {
                             type.getEnclosingClass().orElse(type).getSimpleName())));
 
     @Test
-    void everyModuleIsRead() {
+    void classesOfEveryModuleAreAnalyzed() {
         for (String module : List.of(
                 "protocol",
                 "engine",
@@ -109,14 +112,14 @@ final class ArchitectureTest {
     }
 
     @Test
-    void engineReplicationAndClientSeeOnlyProtocol() {
+    void engineReplicationAndClientDependOnlyOnProtocol() {
         moduleSeesOnly("engine", "protocol");
         moduleSeesOnly("replication", "protocol");
         moduleSeesOnly("client", "protocol");
     }
 
     @Test
-    void theCommandLineSeesOnlyTheClientAndProtocol() {
+    void cliDependsOnlyOnClientAndProtocol() {
         moduleSeesOnly("cli", "client", "protocol");
     }
 
@@ -126,12 +129,12 @@ final class ArchitectureTest {
     }
 
     @Test
-    void examplesSeeOnlyTheClient() {
+    void examplesDependOnlyOnTheClient() {
         moduleSeesOnly("examples", "client");
     }
 
     @Test
-    void extensionsSeeOnlyTheirApiTheClientAndEarlierExtensions() {
+    void extensionsDependOnlyOnExtensionApiClientAndLowerExtensions() {
         moduleSeesOnly("extension", "client", "protocol");
         moduleSeesOnly("analysis");
         moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
@@ -141,7 +144,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void onlyTheLifecycleAndTheProgramImportAnExtension() {
+    void onlyServerLifecycleAndCliPackagesImportExtensions() {
         noClasses()
                 .that()
                 .resideInAPackage(packageOf("server"))
@@ -159,14 +162,14 @@ final class ArchitectureTest {
     }
 
     @Test
-    void descriptorsLoadNoImplementation() {
+    void extensionDescriptorsDoNotDependOnImplementations() {
         for (String extension : List.of("logs", "jobs", "monitoring", "alerting")) {
             moduleSeesOnly(extension + ".descriptor", "extension.command", "protocol", "logs.descriptor");
         }
     }
 
     @Test
-    void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
+    void logAnalysisLayersDependOnlyOnLowerLayers() {
         List<String> allowed =
                 new ArrayList<>(List.of("extension", "client", "protocol", "analysis", "logs.descriptor"));
         for (String layer :
@@ -177,7 +180,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void benchIsUsedByNobodyAndSeesOnlyProtocolAndTheClient() {
+    void benchHasNoDependentsAndDependsOnlyOnProtocolAndClient() {
         moduleSeesOnly("bench", "protocol", "client");
         noClasses()
                 .that()
@@ -189,7 +192,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void onlyTheServerKnowsTheNetworkLibraries() {
+    void onlyTheServerDependsOnVertxNettyAndHazelcast() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.synap.server..")
@@ -201,7 +204,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void onePackageOfTheServerUsesVertxInternals() {
+    void onlyTheSocketPackageUsesVertxInternals() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.synap.server.core.socket")
@@ -213,7 +216,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void transportsDoNotKnowEachOther() {
+    void transportsDependOnNoOtherTransportExceptHttp() {
         for (String transport : List.of("http", "websocket", "sse", "mcp", "resp", "embedded")) {
             noClasses()
                     .that()
@@ -248,7 +251,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void familiesUseOnlyHttpAndTheRespHandlerApi() {
+    void dataPackagesUseOnlyHttpAndTheRespHandlerApi() {
         noClasses()
                 .that()
                 .resideInAPackage("io.synap.server.data..")

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Style as a unit test: what a reviewer would otherwise say again and again. What has a reason to differ is listed with
- * it in {@code tests/structure/exceptions.txt}.
+ * Enforces the project's style rules. Exemptions and their reasons are listed in
+ * {@code tests/structure/exceptions.txt}.
  */
 @Tag("ci")
 final class TidyTest {
@@ -38,7 +38,7 @@ final class TidyTest {
     private final RepositoryFiles project = RepositoryFiles.open();
 
     @Test
-    void sourcesAreTidy() throws IOException {
+    void sourcesHaveNoLintViolations() throws IOException {
         List<LintViolation> findings = new ArrayList<>();
         List<Path> sources = project.sources();
         assertThat(sources).as("sources found").hasSizeGreaterThan(20);

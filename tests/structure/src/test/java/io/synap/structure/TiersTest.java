@@ -46,7 +46,7 @@ final class TiersTest {
         extensions/embeddings/src/test/java/EncoderTest.java | @Tag("ci") | its module
         other/src/test/java/OtherTest.java   | @Tag("nightly")          | its module
         """)
-    void aTestWithoutATierIsFound(String place, String annotation, String advice) throws IOException {
+    void checkerReportsTestThatNoCiTierRuns(String place, String annotation, String advice) throws IOException {
         assertThat(check(place, "\n" + annotation + "\n@Test"))
                 .singleElement()
                 .asString()
@@ -54,7 +54,7 @@ final class TiersTest {
     }
 
     @Test
-    void everyTestInAnotherLanguageIsInAFolderThatIsRun() throws IOException {
+    void everyJavaScriptAndPythonTestIsRunByAnIntegrationTest() throws IOException {
         List<String> folders = new ArrayList<>();
         Pattern run =
                 Pattern.compile("Runner\\.(?:withNode|in)\\(\"([^\"]+)\"\\)\\s*\\.(?:assertTestsPass|run\\(\"python3)");

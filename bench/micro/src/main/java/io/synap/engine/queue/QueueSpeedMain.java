@@ -49,25 +49,25 @@ public final class QueueSpeedMain {
     }
 
     public static void main(String[] arguments) {
-        long waiting = arguments.length > 0 ? Long.parseLong(arguments[0]) : 0;
+        long queueDepth = arguments.length > 0 ? Long.parseLong(arguments[0]) : 0;
         try (Arena arena = Arena.ofConfined()) {
-            new QueueSpeedMain(arena).run(waiting);
+            new QueueSpeedMain(arena).run(queueDepth);
         }
     }
 
-    private void run(long waiting) {
+    private void run(long queueDepth) {
         long begin = System.nanoTime();
-        for (long i = 0; i < waiting; i += BATCH) {
+        for (long i = 0; i < queueDepth; i += BATCH) {
             publish();
         }
-        long perMessage = waiting == 0 ? 0 : (System.nanoTime() - begin) / waiting;
+        long perMessage = queueDepth == 0 ? 0 : (System.nanoTime() - begin) / queueDepth;
         ShardQueueStore queues = shard.queues();
         System.out.printf(
                 "filled with %d: %d ns a message, %.1f B a message (%.1f B accounted)%n",
-                waiting,
+                queueDepth,
                 perMessage,
-                waiting == 0 ? 0 : (double) queues.slabBytes() / waiting,
-                waiting == 0 ? 0 : (double) queues.usedBytes() / waiting);
+                queueDepth == 0 ? 0 : (double) queues.slabBytes() / queueDepth,
+                queueDepth == 0 ? 0 : (double) queues.usedBytes() / queueDepth);
         for (int round = 0; round < 6; round++) {
             begin = System.nanoTime();
             int cycles = 40_000;
@@ -83,13 +83,13 @@ public final class QueueSpeedMain {
                     (double) nanos / cycles / BATCH, 1e3 * cycles * BATCH / nanos);
         }
         begin = System.nanoTime();
-        for (long i = 0; i < waiting; i += BATCH) {
+        for (long i = 0; i < queueDepth; i += BATCH) {
             receive();
             ack();
         }
         System.out.printf(
                 "drained: %d ns a message, %d B left%n",
-                waiting == 0 ? 0 : (System.nanoTime() - begin) / waiting, queues.slabBytes());
+                queueDepth == 0 ? 0 : (System.nanoTime() - begin) / queueDepth, queues.slabBytes());
         engine.close();
     }
 

@@ -27,9 +27,8 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 
 /**
- * The overhead of the embedded transport over the engine: SET and GET of small values, one call
- * after the other, on one thread and on two, in the threads' CPU time. Arguments: CPU
- * seconds per measurement (2), persistence (true or false).
+ * Measures the overhead of the embedded transport over direct engine calls, in thread CPU time: sequential SET and GET
+ * of small values, on one thread and on two. Arguments: CPU seconds per measurement (2), persistence (true or false).
  */
 final class EmbeddedCostMain {
     private static final int KEYS = 1024;
@@ -47,7 +46,7 @@ final class EmbeddedCostMain {
 
     public static void main(String[] arguments) throws Exception {
         double seconds = arguments.length > 0 ? Double.parseDouble(arguments[0]) : 2;
-        String kept = arguments.length > 1 ? arguments[1] : "false";
+        String persistenceEnabled = arguments.length > 1 ? arguments[1] : "false";
         Path folder = Files.createTempDirectory("embedded-cost");
         SynapServer server = SynapServer.start(SynapConfig.load(
                 null,
@@ -56,7 +55,7 @@ final class EmbeddedCostMain {
                         "http.enabled=false",
                         "resp.enabled=false",
                         "metrics.host=false",
-                        "persistence.enabled=" + kept,
+                        "persistence.enabled=" + persistenceEnabled,
                         "persistence.dir=" + folder.resolve("data"))));
         try {
             new EmbeddedCostMain((long) (seconds * 1e9), server).run();
@@ -86,7 +85,7 @@ final class EmbeddedCostMain {
         client.close();
     }
 
-    /** One operation on the key of that number, for a thread of its own. */
+    /** Returns an operation that sets the key with a given index. Each thread needs its own instance. */
     private IntConsumer engineSet(int bytes) {
         ShardAccessor access = server.storage().node().newAccess();
         KvService kvService = new KvService(access);
@@ -146,7 +145,7 @@ final class EmbeddedCostMain {
         return keys;
     }
 
-    private void measure(String what, int threads, int bytes, IntFunction<IntConsumer> operations) throws Exception {
+    private void measure(String label, int threads, int bytes, IntFunction<IntConsumer> operations) throws Exception {
         List<String> rounds = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
             CyclicBarrier start = new CyclicBarrier(threads);
@@ -155,25 +154,25 @@ final class EmbeddedCostMain {
                 loops[i] = new Loop(operations.apply(bytes), nanos, start);
                 loops[i].start();
             }
-            double nanosEach = 0;
-            double bytesEach = 0;
+            double nanosPerCall = 0;
+            double bytesPerCall = 0;
             for (Loop each : loops) {
                 each.join();
-                nanosEach += each.nanosEach / threads;
-                bytesEach += each.bytesEach / threads;
+                nanosPerCall += each.nanosPerCall / threads;
+                bytesPerCall += each.bytesPerCall / threads;
             }
-            rounds.add(String.format(Locale.ROOT, "%6.0f ns %5.0f B", nanosEach, bytesEach));
+            rounds.add(String.format(Locale.ROOT, "%6.0f ns %5.0f B", nanosPerCall, bytesPerCall));
         }
-        System.out.printf(Locale.ROOT, "%s %2d B, %d threads: %s%n", what, bytes, threads, String.join("   ", rounds));
+        System.out.printf(Locale.ROOT, "%s %2d B, %d threads: %s%n", label, bytes, threads, String.join("   ", rounds));
     }
 
-    /** Repeats an operation for a time. */
+    /** Repeats an operation for a fixed CPU time, and records the time and allocation per call. */
     private static final class Loop extends Thread {
         private final IntConsumer operation;
         private final long nanos;
         private final CyclicBarrier start;
-        private double nanosEach;
-        private double bytesEach;
+        private double nanosPerCall;
+        private double bytesPerCall;
 
         Loop(IntConsumer operation, long nanos, CyclicBarrier start) {
             this.operation = operation;
@@ -190,17 +189,17 @@ final class EmbeddedCostMain {
             }
             var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
             long allocated = threads.getCurrentThreadAllocatedBytes();
-            long began = threads.getCurrentThreadCpuTime();
+            long startCpuNanos = threads.getCurrentThreadCpuTime();
             long count = 0;
-            // The thread's own time, so that what else runs on the machine is not measured.
-            while (threads.getCurrentThreadCpuTime() - began < nanos) {
+            // Thread CPU time excludes other load on the machine.
+            while (threads.getCurrentThreadCpuTime() - startCpuNanos < nanos) {
                 for (int i = 0; i < KEYS; i++) {
                     operation.accept(i);
                 }
                 count += KEYS;
             }
-            nanosEach = (double) (threads.getCurrentThreadCpuTime() - began) / count;
-            bytesEach = (double) (threads.getCurrentThreadAllocatedBytes() - allocated) / count;
+            nanosPerCall = (double) (threads.getCurrentThreadCpuTime() - startCpuNanos) / count;
+            bytesPerCall = (double) (threads.getCurrentThreadAllocatedBytes() - allocated) / count;
         }
     }
 }

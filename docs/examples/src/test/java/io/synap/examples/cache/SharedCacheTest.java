@@ -104,7 +104,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void copiesAreBounded() {
+    void localCacheSizeIsBounded() {
         try (SharedCache<String> ours = cache(here)) {
             assertThat(List.of(ours.get("a"), ours.get("b"), ours.get("c"))).containsExactly("a 1", "b 2", "c 3");
             assertThat(ours.copies()).isEqualTo(2);
@@ -150,7 +150,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void itsMainRuns() {
+    void exampleMainStoresLoadedValueOnServer() {
         CacheMain.main(new String[] {server.endpoint()});
         assertThat(here.kv().blocking().get("capital:France")).contains("Paris");
     }

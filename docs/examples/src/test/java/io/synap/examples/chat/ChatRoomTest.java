@@ -20,7 +20,7 @@ final class ChatRoomTest {
     private Path folder;
 
     @Test
-    void allMembersReadTheSameAndSeeWhoJoinsAndLeaves() {
+    void allMembersReceiveTheSameMessagesAndPresenceEvents() {
         List<String> anns = new CopyOnWriteArrayList<>();
         List<String> bobs = new CopyOnWriteArrayList<>();
         try (ExampleServer server = ExampleServer.start(folder, "presence.grace_millis=100");

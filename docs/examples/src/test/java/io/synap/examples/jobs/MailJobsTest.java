@@ -24,7 +24,7 @@ final class MailJobsTest {
     private Path folder;
 
     @Test
-    void mailIsTriedAgainAndWhatCannotBeDeliveredIsKept() {
+    void failedMailIsRetriedThenDeadLetteredAndCanBeRedriven() {
         List<Mail> delivered = new CopyOnWriteArrayList<>();
         AtomicInteger attempts = new AtomicInteger();
         AtomicBoolean repaired = new AtomicBoolean();
@@ -62,7 +62,7 @@ final class MailJobsTest {
     }
 
     @Test
-    void itsMainRuns() throws InterruptedException {
+    void exampleMainDeadLettersMailWithInvalidAddress() throws InterruptedException {
         try (ExampleServer server = ExampleServer.start(folder)) {
             JobsMain.main(new String[] {server.endpoint()});
             try (SynapClient client = SynapClient.connect(server.endpoint())) {

@@ -56,7 +56,7 @@ public final class AlertRuleDescriptors {
                     + " disk, error_rate, regression or custom.NAME.");
     public static final Field MIN_COUNT =
             integer("min_count", "For requests: a group with fewer requests in the window does not fire.");
-    public static final Field DELAY_MS = integer("delay_ms", "For query: how long it waits for late lines.");
+    public static final Field DELAY_MS = integer("delay_ms", "For query: how long the evaluation waits for late lines.");
     public static final Field INTERVAL_MS =
             integer("interval_ms", "The time between two evaluations.").range(1000, 3_600_000);
     public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.")
@@ -67,7 +67,7 @@ public final class AlertRuleDescriptors {
     public static final Field SEVERITY = string("severity", "For receivers and silences: info, warning or critical.");
     public static final Field LABELS = map("labels", STRING, "Further labels for receivers and silences.");
     public static final Field CHANNELS = array("channels", STRING, "The ids of the channels that are notified.");
-    public static final Field ENABLED = flag("enabled", "Whether it is evaluated.");
+    public static final Field ENABLED = flag("enabled", "Whether the rule is evaluated.");
     private static final Field STATE = string("state", "One of ok, pending, firing, failing and disabled.");
     private static final Field FIRING = integer("firing", "The number of alerts that fire.");
     private static final Field GROUPS_OMITTED =
@@ -187,7 +187,7 @@ public final class AlertRuleDescriptors {
             .returns(
                     ALERTS,
                     GROUPS_OMITTED,
-                    field("notification", anyOf(NOTIFICATION_TYPE, NULL), "What the channels would get."),
+                    field("notification", anyOf(NOTIFICATION_TYPE, NULL), "The notification that the channels would receive."),
                     CHANNELS,
                     flag(
                             "partial",

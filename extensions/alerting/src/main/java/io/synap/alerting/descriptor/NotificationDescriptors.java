@@ -46,9 +46,9 @@ public final class NotificationDescriptors {
             "matchers",
             STRING,
             "An alert must have all these labels. The labels rule and severity are those of its rule.");
-    public static final Field STARTS_MS = integer("starts_ms", "When it starts; by default at once.");
-    public static final Field ENDS_MS = integer("ends_ms", "When it ends.");
-    public static final Field COMMENT = string("comment", "Why it exists.");
+    public static final Field STARTS_MS = integer("starts_ms", "The start time of the silence. The default is now.");
+    public static final Field ENDS_MS = integer("ends_ms", "The end time of the silence.");
+    public static final Field COMMENT = string("comment", "The reason for the silence.");
     private static final Field STATE = string("state", "One of pending, active and ended.");
     private static final Field TIME_MS = integer("time_ms", "The time of the change.");
     private static final Field NOTIFICATION = string("notification", "The id of the notification that had this change.")
@@ -64,7 +64,7 @@ public final class NotificationDescriptors {
             string("id", "In the path the id of the channel; in the response that of the notification.");
     public static final Field MESSAGE_IDS = array("message_ids", STRING, "Only these dead letters.");
     public static final Field DURATION_MS =
-            integer("duration_ms", "How long it lasts, instead of ends_ms.").range(1, Duration.ofDays(366));
+            integer("duration_ms", "The duration of the silence, as an alternative to ends_ms.").range(1, Duration.ofDays(366));
 
     private static final FieldSchema ALERT_CHANNEL_TYPE = type(
             "AlertChannel",
@@ -92,7 +92,7 @@ public final class NotificationDescriptors {
             string("error", "Why its last attempt has failed."),
             integer("attempts", "The number of attempts."),
             DIED_MS,
-            optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "What was to be sent.")));
+            optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "The undelivered notification.")));
     private static final FieldSchema CHANNEL_SETTINGS =
             optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS, HEADERS, ROUTING_KEY);
 

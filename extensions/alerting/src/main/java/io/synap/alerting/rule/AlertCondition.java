@@ -11,43 +11,50 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Tells for which groups a {@link AlertConditionSpec} holds. Confined to one thread at a time, which may wait. */
+/**
+ * Evaluates an {@link AlertConditionSpec} and returns the label groups that match. Confined to one thread at a time,
+ * which may block.
+ */
 interface AlertCondition {
     /**
-     * When a condition is evaluated.
+     * The inputs of one evaluation.
      *
-     * @param watermarkMillis all lines that were received before this time are processed
-     * @param previousWatermarkMillis the same of the evaluation before
-     * @param ingestingSinceMillis since this time the server has accepted lines without a pause, so missing lines mean something
-     * @param firing the labels of the alerts that fire; a pause does not resolve them
+     * @param watermarkMillis all lines received before this time are processed
+     * @param previousWatermarkMillis the watermark of the previous evaluation
+     * @param ingestingSinceMillis the start of uninterrupted ingestion; earlier gaps may be caused by server
+     *     downtime
+     * @param firing the labels of the firing alerts, which an ingestion outage does not resolve
      */
     record EvaluationContext(
             long watermarkMillis, long previousWatermarkMillis, long ingestingSinceMillis, Set<Map<String, String>> firing, int groupsMax) {
-        /** Whether it counts that a group had too few lines from this time on. */
+        /**
+         * Whether a lack of lines may raise an alert: ingestion was uninterrupted since {@code fromMillis}, or the
+         * alert already fires.
+         */
         boolean isAbsenceReliable(Map<String, String> labels, long fromMillis) {
             return fromMillis >= ingestingSinceMillis || firing.contains(labels);
         }
     }
 
-    /** @param omitted groups above the limit */
+    /** The result of one evaluation. @param omitted the number of matching groups beyond the group limit */
     record Outcome(List<AlertMatch> matches, long omitted) {
-        /** Those that fire already keep their place. */
+        /** Truncates the matches to the group limit, preferring groups that already fire. */
         static Outcome limited(Collection<AlertMatch> candidates, EvaluationContext context) {
-            List<AlertMatch> kept = candidates.stream()
+            List<AlertMatch> retainedMatches = candidates.stream()
                     .sorted(Comparator.comparing(match -> !context.firing().contains(match.labels())))
                     .limit(context.groupsMax())
                     .toList();
-            return new Outcome(kept, (long) candidates.size() - kept.size());
+            return new Outcome(retainedMatches, (long) candidates.size() - retainedMatches.size());
         }
     }
 
-    /** Empty if what it reads is behind; the alerts then stay as they are. */
+    /** Returns empty if the data source lags. The alerts then keep their state. */
     Optional<Outcome> evaluate(EvaluationContext context);
 
-    /** Called when the channels have got the changes of an evaluation. */
+    /** Called after the state transitions of an evaluation were published to the channels. */
     default void onPublished(AlertTransitionBatch batch) {}
 
-    /** Such as {@code 5 min}. */
+    /** Formats a duration for an alert summary, such as {@code 5 min}. */
     static String formatDuration(long millis) {
         if (millis % 3_600_000 == 0) {
             return millis / 3_600_000 + " h";

@@ -32,10 +32,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The settings of a condition. Those that its type does not take have their defaults. Immutable.
+ * The settings of an alert condition. Settings that do not apply to its type keep their defaults. Immutable.
  *
- * @param patternId empty for all patterns; in a rule of the type {@code pattern}, for unseen ones
- * @param level the least one
+ * @param patternId empty matches all patterns, or only unseen patterns in a {@code pattern} rule
+ * @param level the minimum log level
  */
 record AlertConditionSpec(
         AlertRuleType type,
@@ -58,7 +58,7 @@ record AlertConditionSpec(
     private static final long HOUR_MILLIS = 3_600_000;
 
     AlertConditionSpec {
-        // A rule that an earlier version has stored has none.
+        // Rules stored by older versions have no metric.
         metric = Objects.requireNonNullElse(metric, "");
     }
 
@@ -69,7 +69,7 @@ record AlertConditionSpec(
             case PERFORMANCE -> request.text(METRIC, PerformanceAlertCondition.ALL);
             default -> "";
         };
-        // The settings of the server have thresholds for its own metrics.
+        // Built-in metrics have default thresholds in the server configuration.
         boolean hasDefaultThreshold = type == AlertRuleType.PERFORMANCE && !metric.startsWith("custom.");
         if (type.arguments().contains("threshold") && !request.has(THRESHOLD) && !hasDefaultThreshold) {
             throw ExtensionRequest.invalid("threshold is missing");
@@ -79,7 +79,7 @@ record AlertConditionSpec(
                 type, "", "unknown", Map.of(), List.of(), 300_000, 0, "medium", "", "gt", 10_000, metric, minCount);
     }
 
-    /** With the settings that a request has. */
+    /** Returns a validated copy with the request's settings applied. */
     AlertConditionSpec updatedFrom(ExtensionRequest request) {
         if (!request.text(TYPE, type.text()).equals(type.text())) {
             throw ExtensionRequest.invalid("the type of a rule cannot be changed");
@@ -150,20 +150,20 @@ record AlertConditionSpec(
         };
     }
 
-    /** The filters as the arguments of a list. */
+    /** Converts the filters to list query arguments. */
     ObjectNode filterArguments() {
         ObjectNode arguments = SnakeCaseJson.object();
         filters.forEach((name, value) -> {
             if (name.startsWith(PATTERN_ID)) {
                 throw ExtensionRequest.invalid("filters cannot name a pattern; use the argument pattern_id");
             }
-            // With an operator, an unknown field is an error.
+            // An explicit operator makes the query reject unknown fields.
             arguments.put(name.equals("search") || name.contains("__") ? name : name + "__eq", value);
         });
         return arguments;
     }
 
-    /** The level and the filters. */
+    /** Returns a predicate that applies the minimum level and the filters. */
     Predicate<Found> filter() {
         LogEntryLevel minLevel = minLevel();
         Predicate<Found> filter = LogRecordQuery.filter(filterArguments());

@@ -41,7 +41,7 @@ record AlertDryRun(
         AlertCondition condition;
         boolean isComplete = true;
         if (spec.type().readsRecords()) {
-            // An absence needs the groups of the window before.
+            // An absence rule discovers its groups in the preceding window.
             boolean needsGroups = spec.type() == AlertRuleType.ABSENCE
                     && !spec.groupBy().isEmpty();
             long from = watermarkMillis - (needsGroups ? 2 : 1) * spec.windowMs();

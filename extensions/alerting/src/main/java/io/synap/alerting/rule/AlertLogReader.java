@@ -19,13 +19,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads a project's records that the worker has committed at one moment. Confined to one thread, which may wait. */
+/**
+ * Reads the log records of a project that were committed when the reader was created. Confined to one thread, which may
+ * block.
+ */
 final class AlertLogReader {
     private static final Logger LOG = LoggerFactory.getLogger(AlertLogReader.class);
 
     /**
-     * @param receivedMillis its receipt, but not in the future: stream ids stand still after the clock was set back
-     * @param firstOfPatterns those of the records with which a pattern has started
+     * A decoded batch of log records.
+     *
+     * @param receivedMillis the ingestion time, capped at the current time because stream ids do not follow a clock
+     *     that is set back
+     * @param firstOfPatterns the records that are the first occurrence of their pattern
      */
     record Event(long offset, long receivedMillis, List<Found> records, List<Found> firstOfPatterns) {}
 
@@ -33,7 +39,7 @@ final class AlertLogReader {
     private final LogProjectRooms rooms;
     private final boolean isBacklogged;
 
-    /** The stream id of the oldest input; null if there is none. */
+    /** The stream id of the oldest unprocessed input event, or null if there is no backlog. */
     private final @Nullable String oldestInputId;
 
     private final RoomInfo records;
@@ -42,7 +48,7 @@ final class AlertLogReader {
     AlertLogReader(LogProjectStore store, LogProjectRooms rooms) {
         this.store = store;
         this.rooms = rooms;
-        // In this order: what has left the input is among the records.
+        // Read the input before the records, so that an event processed in between is not missed.
         long now = store.nowMillis();
         RoomEvent<byte[]> oldestInput = rooms.input().first(From.first()).orElse(null);
         oldestInputId = oldestInput != null ? oldestInput.streamId() : null;
@@ -52,17 +58,17 @@ final class AlertLogReader {
         records = rooms.records().info();
     }
 
-    /** All lines that were received before this time are committed, and {@link #read} has passed them on. */
+    /** Returns the watermark: all lines received before it are committed and were emitted by {@link #read}. */
     long watermarkMillis() {
         return watermarkMillis;
     }
 
-    /** Whether the backlog is so large that senders may have been refused. */
+    /** Whether the backlog is large enough that backpressure may have rejected senders. */
     boolean isBacklogged() {
         return isBacklogged;
     }
 
-    /** The retention has removed the records before it. */
+    /** Returns the earliest offset that retention has not removed. */
     long firstOffset() {
         return records.firstOffset();
     }
@@ -71,7 +77,7 @@ final class AlertLogReader {
         return records.nextOffset();
     }
 
-    /** Emits at least one event if there is one. Returns false if {@code progress} has ended the reading. */
+    /** Emits at least one event, if any exists. Returns false if {@code progress} stopped the scan early. */
     boolean read(From from, Consumer<Event> consumer, FilteredLogScan.Progress progress) {
         LogRecordQuery query = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
         Iterator<RoomEvent<byte[]>> events = rooms.records().events(from).iterator();
@@ -93,15 +99,15 @@ final class AlertLogReader {
 
     private static Event decode(LogRecordQuery query, RoomEvent<byte[]> event, long receivedMillis) {
         try {
-            List<Found> found = query.matching(event).stream()
+            List<Found> decodedRecords = query.matching(event).stream()
                     .filter(record -> !record.entry().continuation())
                     .toList();
             Set<Integer> firstIndexes = LogRecord.firstOfPatterns(event);
             return new Event(
                     event.offset(),
                     receivedMillis,
-                    found,
-                    found.stream().filter(record -> firstIndexes.contains(record.index())).toList());
+                    decodedRecords,
+                    decodedRecords.stream().filter(record -> firstIndexes.contains(record.index())).toList());
         } catch (RuntimeException e) {
             LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), e.toString());
             return new Event(event.offset(), receivedMillis, List.of(), List.of());

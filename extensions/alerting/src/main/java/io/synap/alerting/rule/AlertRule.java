@@ -17,10 +17,10 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * A condition and how it notifies, as stored. Immutable.
+ * A stored alert rule: a condition and its notification policy. Immutable.
  *
- * @param sinceMs when its trigger was last changed, or it was enabled; what it had counted before is void
- * @param firstOffset the end of the records at that time
+ * @param sinceMs when the condition was last changed or the rule was enabled; earlier counts are discarded
+ * @param firstOffset the end offset of the log records at {@code sinceMs}
  */
 record AlertRule(
         AlertNotificationPolicy origin,
@@ -39,13 +39,16 @@ record AlertRule(
         return origin.id();
     }
 
-    /** Whether it has a further channel, or tells its channels of another condition. Notifications quote the logs. */
+    /**
+     * Whether this version adds a channel or changes the condition of a rule with channels. Both can disclose log
+     * content, which notifications quote.
+     */
     boolean disclosesMoreThan(AlertRule previous) {
         return !previous.origin.channels().containsAll(origin.channels())
                 || (!origin.channels().isEmpty() && !trigger.equals(previous.trigger));
     }
 
-    /** With the defaults of the type that a request names. */
+    /** Creates a rule with the defaults of the requested rule type. */
     static AlertRule defaultsFor(ExtensionRequest request, String id, long now) {
         AlertConditionSpec spec = AlertConditionSpec.defaultsFor(request);
         AlertNotificationPolicy policy = new AlertNotificationPolicy(
@@ -54,7 +57,7 @@ record AlertRule(
         return new AlertRule(policy, spec, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
     }
 
-    /** With the settings that a request has. */
+    /** Returns a copy with the request's settings applied. */
     AlertRule updatedFrom(ExtensionRequest request, long now, long endOffset) {
         AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 origin.project(),

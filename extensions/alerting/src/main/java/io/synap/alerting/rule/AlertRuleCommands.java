@@ -28,7 +28,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Creates, lists, changes, tries and deletes the rules of a project, and lists their alerts. Thread-safe. */
+/**
+ * Handles the commands that create, list, update, dry-run and delete alert rules, and list active alerts. Thread-safe.
+ */
 final class AlertRuleCommands {
     private static final int RULES_MAX = 1000;
     private static final int ALL_RULES_MAX = 5000;
@@ -112,7 +114,7 @@ final class AlertRuleCommands {
         return AlertRule.defaultsFor(request, id, store.nowMillis());
     }
 
-    /** It can read all patterns, so it must not hold up the metadata store. */
+    /** Verifies that the pattern exists. This may scan all patterns, so it must run outside the metadata lock. */
     private void checkPattern(ExtensionRequest request) {
         String pattern = request.text(PATTERN_ID, "");
         if (!pattern.isEmpty()) {
@@ -150,7 +152,7 @@ final class AlertRuleCommands {
                 return rule;
             });
         } catch (SynapClientException e) {
-            // The rule can be stored nevertheless.
+            // The write may have succeeded despite the error.
             alertService.onRulesChanged(request.project());
             throw e;
         }
@@ -167,7 +169,7 @@ final class AlertRuleCommands {
 
     private ExtensionReply dryRun(ExtensionRequest request) {
         checkPattern(request);
-        // With a type the request is a whole rule, as for its creation.
+        // A request with a type defines a complete rule, like a create request.
         AlertRule baseRule = request.has(TYPE) || !request.has(ID)
                 ? AlertRule.defaultsFor(
                         request, LogProjectStore.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
@@ -213,7 +215,7 @@ final class AlertRuleCommands {
     private ExtensionReply replyWithRule(ExtensionRequest request, AlertRule rule) {
         String project = rule.origin().project();
         Row row = rowMapper(project, metadata.list(AlertRule.KIND, project).size()).apply(rule);
-        // The state tells whether the logs contain what the rule searches for.
+        // The rule's state reveals whether the logs match, so it requires read permission.
         boolean mayRead = request.caller().hasPermission(Permission.READ, project);
         return ExtensionReply.of(toJson(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
     }

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Evaluates one alert rule. Confined to one thread at a time. After an exception it must not be used again. */
 final class AlertRuleEvaluator {
-    /** A restart reads the records of at most this time again. */
+    /** Bounds how many records are read again after a restart. */
     private static final long CHECKPOINT_INTERVAL_MILLIS = 60_000;
 
-    /** A rule that waits longer for its lines says so. */
+    /** A rule reports an error if its data lags by more than this plus its interval. */
     private static final long LAG_MILLIS_MAX = 60_000;
 
     private final AlertCounters counters;
@@ -41,7 +41,7 @@ final class AlertRuleEvaluator {
     private volatile AlertRuleState.Status status = AlertRuleState.Status.NONE;
     private long dueMillis;
 
-    /** The offset of its stored state; -1 if it has none. */
+    /** The table offset of the last checkpoint, or -1 if there is none. */
     private long stateOffset = -1;
 
     private long checkpointMillis;
@@ -59,7 +59,7 @@ final class AlertRuleEvaluator {
         this.table = AlertRuleState.table(store, policy.project());
     }
 
-    /** Continues from a stored state, and sends what that had to send. */
+    /** Resumes from a checkpoint and publishes its pending outbox. */
     void restore(AlertRuleState state, long tableOffset) {
         sinceMillis = state.sinceMs();
         offset = state.offset();
@@ -73,7 +73,7 @@ final class AlertRuleEvaluator {
         }
     }
 
-    /** @param rule as the metadata store has it; null if it is deleted */
+    /** Applies the current rule definition. @param rule the rule from the metadata store, or null if it was deleted */
     void syncWithRule(@Nullable AlertRule rule, Function<AlertRule, AlertCondition> conditionFactory) {
         policy = rule == null ? policy : rule.origin();
         if (rule == null || !rule.enabled()) {
@@ -107,12 +107,12 @@ final class AlertRuleEvaluator {
         return status;
     }
 
-    /** When the next evaluation is; at once if the clock was set back. */
+    /** Returns the time of the next evaluation, or {@code now} if the clock was set back. */
     long dueMillis(long now) {
         return dueMillis != Long.MAX_VALUE && dueMillis > now + intervalMillis ? now : dueMillis;
     }
 
-    /** The next event of the records that it needs. */
+    /** Returns the next record offset to consume, or {@code Long.MAX_VALUE} if the rule reads no records. */
     long offset() {
         return condition instanceof LogCountAlertCondition ? offset : Long.MAX_VALUE;
     }
@@ -131,7 +131,10 @@ final class AlertRuleEvaluator {
         }
     }
 
-    /** See {@link AlertCondition.EvaluationContext} for the times. */
+    /**
+     * Evaluates the condition and publishes alert transitions. {@link AlertCondition.EvaluationContext} explains the
+     * timestamps.
+     */
     void evaluate(long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
         long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
@@ -183,7 +186,10 @@ final class AlertRuleEvaluator {
         }
     }
 
-    /** A report is on disk before a channel gets it. The queues are in the same log, so what follows them needs no wait. */
+    /**
+     * Stores the rule's state. An outbox is written durably before it is published. Later checkpoints need not wait for
+     * the disk, because the channel queues share the same write-ahead log.
+     */
     private void checkpoint(@Nullable AlertTransitionBatch outbox) {
         List<LogCountAlertCondition.Group> groups =
                 condition instanceof LogCountAlertCondition countCondition ? countCondition.groups() : storedGroups;

@@ -16,12 +16,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule's evaluation state: one event, so that its offset, alerts and outbox change atomically.
+ * The checkpoint of a rule. It is stored as one event, so that offset, alerts and outbox change atomically.
  *
- * @param origin as it was at the last evaluation, so that a deleted rule can resolve its alerts
- * @param sinceMs that of the rule for which it has counted
- * @param offset the next event of the records
- * @param outbox what may not have reached the queues yet
+ * @param origin the notification policy at the last evaluation, needed to resolve the alerts of a deleted rule
+ * @param sinceMs identifies the rule version that the counts belong to
+ * @param offset the next record offset to consume
+ * @param outbox transitions that may not have reached the channel queues yet
  */
 record AlertRuleState(
         AlertNotificationPolicy origin,
@@ -32,11 +32,11 @@ record AlertRuleState(
         @Nullable AlertTransitionBatch outbox) {
 
     /**
-     * The visible status. Immutable.
+     * The rule status that the API reports. Immutable.
      *
      * @param evaluatedMs 0 before the first evaluation
-     * @param untilMs all lines that were received before this time are evaluated
-     * @param error of the last evaluation; else empty
+     * @param untilMs all lines received before this time are evaluated
+     * @param error the error of the last evaluation, or empty
      */
     record Status(
             List<AlertStateTracker.Alert> alerts, long evaluatedMs, long untilMs, String error, long groupsOmitted) {
@@ -51,12 +51,12 @@ record AlertRuleState(
         }
     }
 
-    /** Its keys are the ids of the rules. It exists from the first rule on. */
+    /** Returns the checkpoint table, keyed by rule id. It is created with the project's first rule. */
     static CompactedTable table(LogProjectStore store, String project) {
         return new LogProjectRooms(store.client(), project).table("alerts");
     }
 
-    /** None if the project has never had a rule. */
+    /** Emits each checkpoint with its table offset. Emits nothing if the project never had a rule. */
     static void readAll(LogProjectStore store, String project, ObjLongConsumer<AlertRuleState> consumer) {
         table(store, project)
                 .scan()

@@ -25,14 +25,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The alerts of all projects. While this server may write, it evaluates their rules and delivers. Thread-safe. */
+/**
+ * Evaluates the alert rules of all projects and delivers their notifications while this server accepts writes. Each
+ * project has a {@link ProjectAlertEvaluator}, which runs in time slices on a shared pool. Thread-safe.
+ */
 public final class AlertService implements ExtensionService {
 
     private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
     private static final int THREADS = 4;
     private static final int WAKE_CHANNELS_SECONDS = 30;
 
-    /** The groups of a server are shared equally by its projects, and those of a project by its rules. */
+    /** The server's limit on alert groups. It is divided equally among projects, then among each project's rules. */
     private static final int SERVER_GROUPS_MAX = 20_000;
 
     private static final int PROJECT_GROUPS_MAX = 10_000;
@@ -52,10 +55,10 @@ public final class AlertService implements ExtensionService {
     // Guarded by this.
     private boolean started;
 
-    /** Null until there is a rule or a channel. It has at most one turn of each project. */
+    /** Created with the first rule or channel. Holds at most one time slice per project. */
     private @Nullable ScheduledThreadPoolExecutor executor;
 
-    /** Starts nothing. */
+    /** Creates the service without starting any threads. */
     public AlertService(
             LogProjectStore store,
             AlertCounters counters,
@@ -83,7 +86,7 @@ public final class AlertService implements ExtensionService {
                 .toList();
     }
 
-    /** The alerts that fire at present, of each rule that notifies a channel. */
+    /** Returns the firing alerts of each rule that notifies the channel. */
     private List<AlertTransitionBatch> firingAlerts(String project, String channel) {
         Map<String, AlertRuleState.Status> statuses = statuses(project);
         return store.metadata().list(AlertRule.KIND, project).stream()
@@ -102,7 +105,7 @@ public final class AlertService implements ExtensionService {
             started = true;
         }
         dispatcher.start();
-        // A project without rules can have the alerts of a deleted one.
+        // A project without rules may still have unresolved alerts of a deleted rule.
         Stream.concat(
                         store.metadata().list(AlertRule.KIND).stream()
                                 .map(rule -> rule.origin().project()),
@@ -129,7 +132,7 @@ public final class AlertService implements ExtensionService {
         dispatcher.stop();
     }
 
-    /** Removes what a project has outside the metadata store, after it was deleted softly. */
+    /** Removes the alert state and notification data of a soft-deleted project, except its metadata store entries. */
     public void removeProject(String project) {
         ProjectAlertEvaluator evaluator = evaluators.remove(project);
         if (evaluator != null) {
@@ -191,11 +194,7 @@ public final class AlertService implements ExtensionService {
         }
     }
 
-    /**
-     * Of a rule that reads no records.
-     *
-     * @throws SynapException INVALID_ARGUMENT
-     */
+    /** Creates the condition of a rule that does not consume log records. @throws SynapException INVALID_ARGUMENT */
     AlertCondition createCondition(AlertRule rule) {
         String project = rule.origin().project();
         if (rule.trigger().type() == AlertRuleType.PERFORMANCE) {
@@ -217,7 +216,7 @@ public final class AlertService implements ExtensionService {
         return Math.clamp(projectGroupsMax / Math.max(1, ruleCount), RULE_GROUPS_MIN, RULE_GROUPS_MAX);
     }
 
-    /** By the id of the rule. */
+    /** Returns the statuses of a project's rules, keyed by rule id. */
     Map<String, AlertRuleState.Status> statuses(String project) {
         return Optional.ofNullable(evaluators.get(project))
                 .flatMap(ProjectAlertEvaluator::statuses)
@@ -231,7 +230,7 @@ public final class AlertService implements ExtensionService {
                 });
     }
 
-    /** Why no rule of a project can be evaluated; else empty. */
+    /** Returns the error that prevents evaluating the project's rules, or an empty string. */
     String error(String project) {
         return Optional.ofNullable(evaluators.get(project))
                 .map(ProjectAlertEvaluator::error)

@@ -20,14 +20,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * One alert for each incident, and one for each kind and pattern of the other anomalies. An alert keeps its labels while its incident
- * lasts, also if another finding becomes the probable cause. Confined to one thread at a time.
+ * Raises one alert per incident, and one per kind and pattern for other anomalies. An alert keeps its labels for the
+ * whole incident, even if the probable cause changes. Confined to one thread at a time.
  */
 final class AnomalyAlertCondition implements AlertCondition {
-    /** The search ends at the present, where lines that are not processed look like a silence. */
+    /** Evaluation is skipped above this lag, because unprocessed lines would look like a drop in volume. */
     private static final long LAG_MILLIS_MAX = 10_000;
 
-    /** The search counts by minutes, and the first minute after a pause has too few lines. */
+    /** Anomaly detection uses one-minute buckets. The first bucket after an ingestion outage is incomplete. */
     private static final long MINUTE_MILLIS = 60_000;
 
     private final LogProjectStore store;
@@ -35,7 +35,7 @@ final class AnomalyAlertCondition implements AlertCondition {
     private final String project;
     private final AlertConditionSpec spec;
 
-    /** The finding of each alert of the last evaluation. */
+    /** The findings of the previous evaluation, keyed by alert labels. */
     private Map<Map<String, String>, AnomalyFinding> previousFindings = Map.of();
 
     AnomalyAlertCondition(
@@ -72,7 +72,7 @@ final class AnomalyAlertCondition implements AlertCondition {
             if (!existingAlerts.isEmpty() || incident.findings().stream().anyMatch(finding -> shouldAlert(finding, context))) {
                 standaloneFindings.removeAll(explainedFindings);
                 AnomalyFinding cause = incident.findings().getFirst();
-                // No records arrive while the server is down, which is no recovery.
+                // A lack of records during server downtime must not resolve the alert.
                 boolean isUnobserved = !existingAlerts.isEmpty() && fromMillis < context.ingestingSinceMillis() && incident.isOngoing();
                 if (incident.toMillis() > fromMillis || isUnobserved) {
                     (existingAlerts.isEmpty() ? List.of(labels(cause)) : existingAlerts)
@@ -100,7 +100,7 @@ final class AnomalyAlertCondition implements AlertCondition {
                 : earlier.change() != null && (current == null || current.change() == null);
     }
 
-    /** After a failover, only its labels tell the incident of an alert. */
+    /** Matches an alert to an incident by its previous finding or, after a failover, by its labels alone. */
     private boolean belongsToIncident(Map<String, String> labels, LogIncident incident, List<AnomalyFinding> explainedFindings) {
         AnomalyFinding earlier = previousFindings.get(labels);
         if (earlier != null) {

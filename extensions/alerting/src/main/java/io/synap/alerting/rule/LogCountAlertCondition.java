@@ -19,30 +19,30 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * A pattern, a rate or an absence. It gets each record once, and counts it at the time of its receipt, so a late line counts as any
- * other. Confined to one thread at a time.
+ * Evaluates pattern, rate and absence rules with a sliding window counter per label group. Each record is counted once,
+ * by ingestion time, so late lines are not missed. Confined to one thread at a time.
  */
 final class LogCountAlertCondition implements AlertCondition {
-    /** The group of the records for whose own group there is no place. */
+    /** The labels of the catch-all group for records beyond the group limit. */
     private static final SortedMap<String, String> OVERFLOW =
             Collections.unmodifiableSortedMap(new TreeMap<>(Map.of("overflow", "true")));
 
     private static final int BUCKETS = 20;
 
-    /** A group that is absent so much longer than the window is forgotten. */
+    /** A group is evicted after it has been absent for the window plus this time. */
     private static final long GROUP_EXPIRY_MILLIS = Duration.ofDays(1).toMillis();
 
-    /** The counts of a group. Its fields are stored. */
+    /** The sliding window counter of one group. Its fields are serialized in checkpoints. */
     @JsonAutoDetect(fieldVisibility = JsonAutoDetect.Visibility.ANY)
     static final class Group {
         private SortedMap<String, String> labels = new TreeMap<>();
         private long lastMs;
         private String example = "";
 
-        /** The records of each step of the window; the first one has {@link #lastMs}. */
+        /** The record count per bucket, newest first. Bucket 0 contains {@link #lastMs}. */
         private long[] counts = new long[BUCKETS + 1];
 
-        /** The most records in a window since the last evaluation. */
+        /** The highest window count since the last evaluation. */
         private long peak;
     }
 
@@ -64,12 +64,12 @@ final class LogCountAlertCondition implements AlertCondition {
         stored.forEach(group -> groups.put(group.labels, group));
     }
 
-    /** They change with the next record. */
+    /** Returns the live groups, which later records mutate. */
     List<Group> groups() {
         return List.copyOf(groups.values());
     }
 
-    /** Moves its times out of the future, where they are after the clock was set back. */
+    /** Caps all timestamps at {@code now}, in case the clock was set back. */
     void clampTo(long now) {
         sinceMillis = Math.min(sinceMillis, now);
         groups.values().forEach(group -> group.lastMs = Math.min(group.lastMs, now));
@@ -96,7 +96,7 @@ final class LogCountAlertCondition implements AlertCondition {
         group.peak = Math.max(group.peak, countInWindow(group, group.lastMs));
     }
 
-    /** The steps since its last record. */
+    /** Returns the number of buckets since the group's last record. */
     private int elapsedBuckets(Group group, long millis) {
         return Math.clamp(millis / bucketMillis - group.lastMs / bucketMillis, 0, group.counts.length);
     }
@@ -141,7 +141,7 @@ final class LogCountAlertCondition implements AlertCondition {
     @Override
     public Optional<Outcome> evaluate(EvaluationContext context) {
         List<AlertMatch> matches = spec.type() == AlertRuleType.ABSENCE ? findAbsentGroups(context) : findGroupsAboveThreshold(context);
-        // A notification lists only the first ones.
+        // Sort by importance, because a notification lists only the first matches.
         matches.sort(Comparator.comparing((AlertMatch match) -> !match.labels().equals(OVERFLOW))
                 .thenComparingDouble(match -> -match.value()));
         return Optional.of(new Outcome(matches, 0));

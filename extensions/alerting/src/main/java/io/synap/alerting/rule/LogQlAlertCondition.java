@@ -21,16 +21,19 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** A metric query in LogQL with a threshold; each series is a group. Confined to one thread at a time, which may wait. */
+/**
+ * Compares a LogQL metric query with a threshold. Each series is an alert group. Confined to one thread at a time,
+ * which may block.
+ */
 final class LogQlAlertCondition implements AlertCondition {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int STEPS_MAX = 200;
 
-    /** A search waits so long for the index. */
+    /** How long a search waits for the index to catch up. */
     private static final long INDEX_WAIT_MILLIS = 1000;
 
-    /** Any time will do to find out what a query reads. */
+    /** An arbitrary evaluation time, used to discover the query's ranges without reading data. */
     private static final long PROBE_NANOS = 4_000_000_000_000_000_000L;
 
     private static final Pattern QUOTED = Pattern.compile("\"(?:\\\\.|[^\"\\\\])*+\"|`[^`]*`");
@@ -40,14 +43,14 @@ final class LogQlAlertCondition implements AlertCondition {
     private final String project;
     private final AlertConditionSpec spec;
 
-    /** Whether too few lines can make it hold. */
+    /** Whether missing lines can satisfy the condition. */
     private final boolean canFireOnMissingLines;
 
     private long shortestRangeMillis = Long.MAX_VALUE;
     private long lookbackMillis;
     private boolean hasTimedOut;
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /** @throws SynapException INVALID_ARGUMENT if the query is invalid */
     LogQlAlertCondition(LogProjectStore store, LogSearchIndex index, String project, AlertConditionSpec spec) {
         this.store = store;
         this.index = index;
@@ -60,7 +63,10 @@ final class LogQlAlertCondition implements AlertCondition {
                 || QUOTED.matcher(spec.query()).replaceAll("").contains("<");
     }
 
-    /** It is not kept, because its regular expressions can take megabytes, and a server has thousands of rules. */
+    /**
+     * Parses the query on each use. Compiled regular expressions can take megabytes, too much to cache for thousands of
+     * rules.
+     */
     private LogQlQuery parseQuery() {
         return LogQlQuery.parse(spec.query());
     }
@@ -98,7 +104,7 @@ final class LogQlAlertCondition implements AlertCondition {
         return Optional.of(Outcome.limited(matches, context));
     }
 
-    /** Their ranges cover the time since the last evaluation, so that a burst between two evaluations counts. */
+    /** Returns query steps that cover the time since the last evaluation, so that a burst in between is detected. */
     private QueryTimeSteps steps(long endMillis, long spanMillis) {
         long step = Math.max(1, Math.min(spanMillis, shortestRangeMillis));
         long count = Math.clamp(Math.ceilDiv(spanMillis, step), 1, STEPS_MAX);

@@ -9,13 +9,13 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves which ids of a project refer to the same pattern. It keeps only the ids that were asked for. Confined to one
- * thread at a time, which may wait.
+ * Resolves whether two pattern ids of a project refer to the same pattern. Caches only the requested ids. Confined to
+ * one thread at a time, which may block.
  */
 final class PatternIdResolver {
     private static final int IDS_MAX = 5000;
 
-    /** After this time it learns of the merges of users. */
+    /** The cache expires so that manual pattern merges become visible. */
     private static final long CACHE_TTL_MILLIS = 60_000;
 
     private final LogProjectRooms rooms;
@@ -47,7 +47,7 @@ final class PatternIdResolver {
         }
     }
 
-    /** Called after each reading of records. */
+    /** Releases the redirect table and clears a full or expired cache. Called after each record scan. */
     void release(long now) {
         redirects = null;
         if (currentIds.size() > IDS_MAX || now - clearedMillis > CACHE_TTL_MILLIS) {

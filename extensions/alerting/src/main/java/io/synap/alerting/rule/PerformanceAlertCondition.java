@@ -10,19 +10,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** A threshold on metrics of the server's performance monitor. Confined to one thread at a time, which may wait. */
+/**
+ * Compares metrics of the server's performance monitor with a threshold. Confined to one thread at a time, which may
+ * block.
+ */
 final class PerformanceAlertCondition implements AlertCondition {
-    /** Stands for all of {@link ServerMetricSource#METRICS}. */
+    /** Selects all of {@link ServerMetricSource#METRICS}. */
     static final String ALL = "all";
 
     private static final Pattern CUSTOM = Pattern.compile("custom\\.[a-z][a-z0-9_]{0,63}");
 
     private final ServerMetricSource metricSource;
     private final AlertConditionSpec spec;
-    /** Whether the thresholds are those of the server's settings. */
+    /** Whether the thresholds come from the server configuration instead of the rule. */
     private final boolean usesConfiguredThresholds;
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /** @throws SynapException INVALID_ARGUMENT if the metric is unknown or does not fit the threshold and operator */
     PerformanceAlertCondition(ServerMetricSource metricSource, AlertConditionSpec spec) {
         this.metricSource = metricSource;
         this.spec = spec;

@@ -23,21 +23,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates one project's alert rules in time slices. It reads each record once for all rules. Thread-safe; one turn
+ * Evaluates one project's alert rules in time slices, reading each record once for all rules. Thread-safe; one slice
  * runs at a time.
  */
 final class ProjectAlertEvaluator {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectAlertEvaluator.class);
 
-    /** For reading, and again for evaluating. Then other projects have their turn. */
+    /** The time budget of the read phase and of the evaluation phase, before yielding to other projects. */
     private static final Duration TIME_SLICE = Duration.ofMillis(200);
 
     private static final long SLICE_INTERVAL_MILLIS_MAX = 10_000;
 
-    /** With so much time between two turns, the server was suspended or its clock has jumped. */
+    /** A gap this long between two slices means that the server was suspended or the clock jumped. */
     private static final long PAUSE_THRESHOLD_MILLIS = 60_000;
 
-    /** Whether a turn waits for a thread or runs. */
+    /** Whether a time slice is queued or running. */
     final AtomicBoolean isQueued = new AtomicBoolean();
 
     private final AlertCounters counters;
@@ -56,7 +56,7 @@ final class ProjectAlertEvaluator {
     private long lastSliceMillis;
     private long ingestingSinceMillis;
 
-    /** @param conditionFactory makes those that read no records */
+    /** @param conditionFactory creates the conditions that do not consume log records */
     ProjectAlertEvaluator(
             LogProjectStore store,
             AlertCounters counters,
@@ -81,19 +81,19 @@ final class ProjectAlertEvaluator {
         dueMillis.set(0);
     }
 
-    /** Empty while the stored states are the latest. */
+    /** Returns the in-memory statuses by rule id, or empty if the checkpoints are not loaded. */
     Optional<Map<String, AlertRuleState.Status>> statuses() {
         Map<String, AlertRuleState.Status> statuses = new HashMap<>();
         evaluators.forEach((id, evaluator) -> statuses.put(id, evaluator.status()));
         return loaded ? Optional.of(statuses) : Optional.empty();
     }
 
-    /** Why the last turn has failed; else empty. */
+    /** Returns the error of the last time slice, or an empty string. */
     String error() {
         return error;
     }
 
-    /** @param groupsMax of all its rules together */
+    /** @param groupsMax the limit on alert groups across all rules of the project */
     synchronized void runTimeSlice(int groupsMax) {
         long now = store.nowMillis();
         dueMillis.set(now + SLICE_INTERVAL_MILLIS_MAX);
@@ -107,7 +107,7 @@ final class ProjectAlertEvaluator {
             }
             error = "";
         } catch (RuntimeException e) {
-            // A write can have an unknown outcome, so only the room knows the state.
+            // A failed write may have been applied, so the state must be reloaded from the checkpoints.
             unload();
             counters.failedEvaluations.increment();
             if (error.isEmpty() && !closed) {
@@ -124,7 +124,7 @@ final class ProjectAlertEvaluator {
         evaluators.clear();
     }
 
-    /** Returns when the next turn is due. */
+    /** Consumes new records, evaluates the due rules, and returns when the next slice is due. */
     private long evaluate(long now, int projectGroupsMax) {
         Map<String, AlertRule> rules = syncRules();
         int groupsMax = AlertService.ruleGroupsMax(projectGroupsMax, rules.size());
@@ -163,7 +163,7 @@ final class ProjectAlertEvaluator {
                 : now;
     }
 
-    /** Makes the runs match the metadata store, and returns its rules. */
+    /** Synchronizes the evaluators with the metadata store and returns the rules by id. */
     private Map<String, AlertRule> syncRules() {
         if (!loaded) {
             AlertRuleState.readAll(store, rooms.project(), (state, offset) -> {
@@ -182,12 +182,12 @@ final class ProjectAlertEvaluator {
         return rules;
     }
 
-    /** A turn that runs ends after its present rule. */
+    /** Requests a stop. A running slice ends after its current rule. */
     void stop() {
         closed = true;
     }
 
-    /** Returns when no turn runs. */
+    /** Blocks until the running slice has ended. */
     synchronized void awaitStop() {
         unload();
     }

@@ -18,21 +18,23 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A threshold on a request metric of the last minutes. Confined to one thread at a time, which may wait. */
+/**
+ * Compares a request metric over a sliding window with a threshold. Confined to one thread at a time, which may block.
+ */
 final class RequestAlertCondition implements AlertCondition {
     static final List<String> METRICS = List.of("error_rate", "p50", "p95", "p99", "count");
 
     private static final List<String> LABELS = List.of("service", "method", "endpoint");
     private static final long MINUTE_MILLIS = 60_000;
     private static final long LAG_MILLIS_MAX = 10_000;
-    /** A middleware sends the records that it has kept during an outage within this time after it. */
+    /** After an outage, the middleware resends its buffered records within this time. */
     private static final long RESEND_MILLIS = 60_000;
-    /** Of the evaluations that are made up for. */
+    /** The maximum number of missed evaluations to run when catching up. */
     private static final int CATCH_UP_STEPS_MAX = 60;
 
     private static final int CATCH_UP_STEPS_PER_WINDOW = 5;
 
-    /** @param reportedGroups the groups that evaluations have found since its end */
+    /** A period without ingestion. @param reportedGroups the groups that have matched since the outage ended */
     private record Outage(long fromMillis, long toMillis, Set<Map<String, String>> reportedGroups) {}
 
     private final LogProjectStore store;
@@ -40,12 +42,12 @@ final class RequestAlertCondition implements AlertCondition {
     private final AlertConditionSpec spec;
     private final Predicate<EndpointKey> filter;
 
-    /** 0 before the first evaluation. */
+    /** The time of the last evaluation, or 0 before the first. */
     private long evaluatedMillis;
-    /** It is read once more, for the records that arrive after it. */
+    /** The last outage, which is evaluated again once the resent records have arrived. */
     private @Nullable Outage outage;
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /** @throws SynapException INVALID_ARGUMENT if the filters, grouping, window or threshold are invalid */
     RequestAlertCondition(LogProjectStore store, String project, AlertConditionSpec spec) {
         this.store = store;
         this.project = project;
@@ -59,7 +61,7 @@ final class RequestAlertCondition implements AlertCondition {
         }
         if (spec.threshold() < 0 || (spec.metric().equals("error_rate") && spec.threshold() > 1)) {
             throw ExtensionRequest.invalid(
-                    "threshold must not be negative, and that of error_rate is a share from 0 to 1");
+                    "threshold must not be negative, and for error_rate it must be a ratio from 0 to 1");
         }
     }
 
@@ -107,7 +109,7 @@ final class RequestAlertCondition implements AlertCondition {
         long next = minute + MINUTE_MILLIS;
         Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
         if (spec.metric().equals("count")) {
-            // A count must not cover more than its window. The present minute can only add to it.
+            // A count must not span more than its window, so check it with and without the incomplete current minute.
             collectMatches(readStatistics(query, from, minute), matches);
             collectMatches(readStatistics(query, from + MINUTE_MILLIS, next), matches);
         } else {
@@ -116,7 +118,7 @@ final class RequestAlertCondition implements AlertCondition {
         return matches;
     }
 
-    /** The matches of all evaluations between two times. A long outage has records only at its start and its end. */
+    /** Runs the evaluations missed between two times. Skips the middle of a long outage, which has no records. */
     private Map<SortedMap<String, String>, AlertMatch> matchesBetween(long fromMillis, long toMillis) {
         long step = Math.max(MINUTE_MILLIS, floorToMinute(spec.windowMs() / CATCH_UP_STEPS_PER_WINDOW));
         long first = floorToMinute(fromMillis);
@@ -139,7 +141,7 @@ final class RequestAlertCondition implements AlertCondition {
         // Minutes that the retention has removed must not count as a lack of requests.
         Map<SortedMap<String, String>, RequestStatistics> groups =
                 readStatistics(newQuery(), newQuery().widenToRetained(from), minute);
-        // A group without requests has no series: it is known from the window before, or from its alert.
+        // A group without requests has no series, so take it from the preceding window or from its firing alert.
         readStatistics(newQuery(), from - spec.windowMs(), from)
                 .keySet()
                 .forEach(labels -> groups.putIfAbsent(labels, RequestStatistics.NONE));

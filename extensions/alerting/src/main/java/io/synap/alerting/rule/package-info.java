@@ -1,6 +1,6 @@
 /**
- * Alert rules: conditions on the logs of a project, which the server that accepts writes evaluates. Start at
- * {@link io.synap.alerting.rule.AlertService}. What is sent, and where, is in {@code notification}.
+ * Alert rules: conditions on a project's logs, evaluated by the server that accepts writes. Start at
+ * {@link io.synap.alerting.rule.AlertService}. Delivery is in the {@code notification} package.
  */
 @NullMarked
 package io.synap.alerting.rule;

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
-/** The guard of webhooks, with a resolver and a client that open no socket. */
+/** Tests the SSRF protection of webhooks with a fake resolver and HTTP client. No socket is opened. */
 class NotificationSenderTest {
     private static final class FakeOutside implements HttpAndMailTransport {
         final List<String> connected = new ArrayList<>();
@@ -84,7 +84,7 @@ class NotificationSenderTest {
     }
 
     @Test
-    void nameWithAnUnderscoreIsCheckedLikeAnyOther() throws IOException, InterruptedException {
+    void hostnameWithUnderscoreIsCheckedAgainstAllowlist() throws IOException, InterruptedException {
         outside.addresses = List.of("192.0.2.7");
         assertThatThrownBy(() -> send("http://my_hooks:81/", "my_hooks:80"))
                 .hasMessageEndingWith("the host my_hooks:81");
@@ -96,7 +96,7 @@ class NotificationSenderTest {
     }
 
     @Test
-    void nameThatResolvesToASpecialAddressIsRefused() {
+    void hostnameResolvingToLoopbackOrLinkLocalIsRejected() {
         for (String address : List.of("127.0.0.1", "169.254.7.7", "::1", "::ffff:127.0.0.1", "fe80::7")) {
             outside.addresses = List.of(address);
             assertThatThrownBy(() -> send("https://hooks.example/", "hooks.example"))
@@ -106,7 +106,7 @@ class NotificationSenderTest {
     }
 
     @Test
-    void connectionGoesToTheAddressesThatWereChecked() throws IOException, InterruptedException {
+    void connectsOnlyToValidatedAddresses() throws IOException, InterruptedException {
         outside.addresses = List.of("127.0.0.1", "192.0.2.7", "192.0.2.8");
         send("https://hooks.example/", "hooks.example");
 

@@ -35,7 +35,7 @@ public final class HttpReplayDescriptors {
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
     public static final Field STATUS =
             field("status", anyOf(STRING, JsonType.INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
-    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.")
+    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "The minimum request duration.")
             .range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
             number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
@@ -113,12 +113,12 @@ public final class HttpReplayDescriptors {
     private static final FieldSchema SNAPSHOT_STATISTICS_TYPE = type(
             "SnapshotStatistics",
             integer("snapshots", "The number of snapshots that are kept."),
-            integer("bytes", "Their size."),
+            integer("bytes", "The total size of the snapshots."),
             integer("stored", "Captures that have become snapshots."),
             integer("skipped", "Captures that no rule has chosen, and those of replays."),
             integer("dropped", "Captures beyond replay.snapshots_per_second."),
             integer("failed", "Captures that could not be stored."),
-            string("last_error", "Why the last of those has failed.").orNull());
+            string("last_error", "The error of the last failed capture.").orNull());
     private static final FieldSchema RESPONSE = FieldSchema.of(
             map("response_headers", STRING, "With names in lower case."),
             string("response_body", "The body as text, decompressed."),
@@ -135,7 +135,7 @@ public final class HttpReplayDescriptors {
     private static final Field STATISTICS = field(
             "statistics",
             SNAPSHOT_STATISTICS_TYPE,
-            "What the project keeps, and what has become of its captures since the start of the server.");
+            "The project's snapshot storage, and its capture counters since server start.");
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
@@ -233,7 +233,7 @@ public final class HttpReplayDescriptors {
             .returns(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
             .at(CommandRoute.get(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
     public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
-                    "replay.configure", "Changes those settings of a project's snapshots that are given.")
+                    "replay.configure", "Updates the given snapshot settings of a project.")
             .takes(optional(RULES, TARGET, IGNORE))
             .returns(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
             .at(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));

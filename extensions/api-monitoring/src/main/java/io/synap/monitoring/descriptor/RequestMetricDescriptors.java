@@ -153,7 +153,7 @@ public final class RequestMetricDescriptors {
                     array("data", METRIC_SUMS_TYPE, "The windows of the range, the oldest first."),
                     field("total", METRIC_SUMS_TYPE, "The whole range."),
                     ERROR,
-                    field("metadata", METRIC_RANGE_TYPE, "What was read."))
+                    field("metadata", METRIC_RANGE_TYPE, "The time range and resolution of the result."))
             .at(get("/api/v1/monitor/metrics/aggregate"));
     public static final CommandSpec LIST_ENDPOINTS = ALL.read(
                     "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")

@@ -46,7 +46,7 @@ public final class RequestRecordDescriptors {
             number("lon", "In degrees.").orNull(),
             string("source", "The source of the location.").oneOf("platform", "header", "ip", "none"));
     static final FieldSchema REQUEST_OUTCOME = FieldSchema.of(
-            string("path", "Its path, without the query."),
+            string("path", "The request path, without the query."),
             STATUS,
             DURATION_MS,
             integer("request_bytes", "The size of the body; 0 if it is not known."),
@@ -56,7 +56,7 @@ public final class RequestRecordDescriptors {
             "RequestRecord",
             PROJECT,
             TIME_MS,
-            string("method", "Its method."),
+            string("method", "The HTTP method."),
             string("endpoint", "The template of its route, or its path with :id for each id."),
             REQUEST_OUTCOME,
             SERVICE,

@@ -37,19 +37,19 @@ public final class TraceDescriptors {
 
     private static final FieldSchema TRACE_GAP_TYPE = type(
             "TraceGap",
-            string("source", "What is incomplete.")
+            string("source", "The source whose results are incomplete.")
                     .oneOf("requests", "events", "jobs", "messages", "logs", "ids", "tree"),
-            string("reason", "Why.").oneOf("limit", "time", "index", "other_group", "depth"));
+            string("reason", "The reason why the results are incomplete.").oneOf("limit", "time", "index", "other_group", "depth"));
     private static final FieldSchema TRACE_NODE_TYPE = type(
             "TraceNode",
-            string("kind", "What it is.").oneOf("request", "event", "job", "message", "log"),
+            string("kind", "The kind of the node.").oneOf("request", "event", "job", "message", "log"),
             integer("time_ms", "When it started, or was published or logged."),
             string("summary", "The method and the path, the type, the queue, or the message of a log record."),
             flag(
                     "failed",
                     "Whether it is a status from 500 on, a failed or dead job, a dead letter, or an error in the"
                             + " logs."),
-            array("children", type("TraceNode"), "What it has caused, in order of time."),
+            array("children", type("TraceNode"), "The nodes that this node caused, in chronological order."),
             optional(
                     string("id", "Its id; for a message QUEUE:ID."),
                     string("link", "Which of its fields names its parent.")
@@ -57,23 +57,23 @@ public final class TraceDescriptors {
                     string(
                             "status",
                             "The status of a request or a job, the state of a message, or the level of a log record."),
-                    number("duration_ms", "Of a request, or of a job from its creation to its end."),
+                    number("duration_ms", "The duration of a request, or of a job from creation to completion."),
                     string("correlation_id", "As it has them."),
                     string("causation_id", "As it has them."),
                     string("trace_id", "As it has them."),
                     string("span_id", "As it has them."),
-                    string("project", "Of a request or a log record."),
+                    string("project", "The project of a request or a log record."),
                     string("service", "Of a request."),
                     string("endpoint", "Of a request."),
                     string("snapshot_id", "The snapshot of a request."),
-                    string("room", "Of an event."),
-                    integer("offset", "Of an event in its room."),
+                    string("room", "The room of an event."),
+                    integer("offset", "The offset of an event in its room."),
                     string("queue", "Of a message."),
                     string("message_id", "Of a message."),
-                    integer("attempts", "Of a message or a job."),
-                    string("error", "The last one of a message or a job."),
-                    string("type", "Of a job."),
-                    string("source", "Of a log record.")));
+                    integer("attempts", "The number of attempts of a message or a job."),
+                    string("error", "The last error of a message or a job."),
+                    string("type", "The type of a job."),
+                    string("source", "The source of a log record.")));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
 
@@ -86,7 +86,7 @@ public final class TraceDescriptors {
                     array("ids", STRING, "All ids that were searched for."),
                     integer("count", "The number of all nodes."),
                     array("nodes", TRACE_NODE_TYPE, "The nodes without a parent, in order of time."),
-                    array("incomplete", TRACE_GAP_TYPE, "What was truncated."))
+                    array("incomplete", TRACE_GAP_TYPE, "The sources whose results were truncated."))
             .at(get("/api/v1/trace/{correlation_id}"));
 
     private TraceDescriptors() {}

@@ -1,4 +1,4 @@
-/** The descriptors of the commands. The server loads them at its start, so they name no class of the implementation. */
+/** The command descriptors. The server loads them at startup, so they must not refer to implementation classes. */
 @NullMarked
 package io.synap.monitoring.descriptor;
 

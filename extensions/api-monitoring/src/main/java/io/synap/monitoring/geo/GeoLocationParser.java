@@ -17,12 +17,12 @@ import java.util.stream.Stream;
 
 /** Parses locations from headers, services and databases. Stateless. */
 public final class GeoLocationParser {
-    /** The names of its headers. App Engine has both coordinates in one. */
+    /** The geolocation header names of a CDN or hosting platform. App Engine sends both coordinates in one header. */
     private record Platform(String country, String region, String city, String lat, String lon) {}
 
     private static final String NETLIFY = "x-nf-geo";
 
-    /** A proxy in front of a platform is the client that the platform sees, so the proxies come first. */
+    /** CDNs come first, because a hosting platform behind a CDN geolocates the CDN instead of the client. */
     private static final List<Platform> PLATFORMS = List.of(
             new Platform("cf-ipcountry", "cf-region", "cf-ipcity", "cf-iplatitude", "cf-iplongitude"),
             new Platform(
@@ -44,7 +44,7 @@ public final class GeoLocationParser {
                     "x-appengine-citylatlong",
                     "x-appengine-citylatlong"));
 
-    /** No platform has reported a location unless the request has one of these headers. */
+    /** A request carries a platform location only if it has one of these headers. */
     public static final List<String> HEADERS = Stream.concat(
                     PLATFORMS.stream().map(Platform::country), Stream.of(NETLIFY))
             .toList();
@@ -58,7 +58,7 @@ public final class GeoLocationParser {
 
     private GeoLocationParser() {}
 
-    /** {@link GeoLocation#NONE} without a country. Other parts are left out if they are invalid. */
+    /** Returns {@link GeoLocation#NONE} if there is no valid country. Other invalid fields are omitted. */
     public static GeoLocation of(
             String country, String region, String city, String lat, String lon, GeoLocation.Source source) {
         String code = country.strip().toUpperCase(Locale.ROOT);
@@ -74,10 +74,10 @@ public final class GeoLocationParser {
     }
 
     /**
-     * By the headers of a platform, else by the configured one.
+     * Reads the location from platform headers, falling back to the configured country header.
      *
-     * @param headers gives the value for a name in lower case; empty if there is none
-     * @param countryHeader empty for none
+     * @param headers maps a lower-case header name to its value, or to an empty string
+     * @param countryHeader the configured header name, or empty
      */
     public static GeoLocation ofHeaders(UnaryOperator<String> headers, String countryHeader) {
         GeoLocation location = ofPlatform(headers);
@@ -107,7 +107,7 @@ public final class GeoLocationParser {
                 : ofNetlify(headers.apply(NETLIFY).strip());
     }
 
-    /** JSON, usually in Base64. */
+    /** Parses Netlify's header, which is JSON and usually Base64-encoded. */
     private static GeoLocation ofNetlify(String value) {
         try {
             byte[] json = value.startsWith("{")
@@ -119,7 +119,7 @@ public final class GeoLocationParser {
         }
     }
 
-    /** Reads the layouts of GeoLite2 and DB-IP, the flat ones of other databases, and that of Netlify. */
+    /** Reads the JSON layouts of GeoLite2, DB-IP, Netlify and databases with flat records. */
     static GeoLocation ofJson(JsonNode location, GeoLocation.Source source) {
         return of(
                 firstNonEmpty(location, "/country/iso_code", "/country/code", "/country_code", "/country"),
@@ -144,7 +144,7 @@ public final class GeoLocationParser {
                 .orElse("");
     }
 
-    /** Some platforms escape names as in URLs. Others send UTF-8, which servers read as ISO 8859-1. */
+    /** Some platforms percent-encode names. Others send UTF-8, which servers decode as ISO 8859-1. */
     private static String decodeName(String name) {
         try {
             if (name.indexOf('%') >= 0) {

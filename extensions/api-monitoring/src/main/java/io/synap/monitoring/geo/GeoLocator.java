@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Geolocates a request: by a platform's header, else by the configured one, else by its IP address. Thread-safe. */
+/** Geolocates a request by platform headers, the configured header or the IP address, in that order. Thread-safe. */
 public final class GeoLocator {
     private static final Logger LOG = LoggerFactory.getLogger(GeoLocator.class);
 
-    /** The cache starts again when it has this many addresses. */
+    /** The cache is cleared when it reaches this many addresses. */
     private static final int CACHED_MAX = 10_000;
 
-    /** Some proxies name a client with its port. */
+    /** Some proxies append the port to the client address. */
     private static final Pattern WITH_PORT = Pattern.compile("([\\d.]+):\\d+|\\[(.+)]:\\d+");
 
     private record Database(Reader reader, Map<String, GeoLocation> cache) {}
@@ -40,16 +40,20 @@ public final class GeoLocator {
     private String fingerprint = "";
 
     /**
-     * Reads nothing yet.
+     * The database is not loaded until {@link #refresh}.
      *
-     * @param header the configured one, in lower case; empty for none, as {@code fileName}
+     * @param header the lower-case name of the country header, or empty
+     * @param fileName the path of the MMDB database, or empty
      */
     public GeoLocator(String header, String fileName) {
         this.header = header;
         this.fileName = fileName;
     }
 
-    /** Call it before each batch. It reads the file if that has changed; if it is unreadable, the earlier content stays in use. */
+    /**
+     * Reloads the database if the file has changed, and keeps the previous one if the file is unreadable. Call before
+     * each batch.
+     */
     public synchronized void refresh() {
         if (fileName.isEmpty()) {
             return;
@@ -70,7 +74,10 @@ public final class GeoLocator {
         }
     }
 
-    /** It maps a copy, because a mapped file must not be overwritten. The mapping ends when the reader is collected. */
+    /**
+     * Memory-maps a temporary copy, so that the original can be overwritten safely. It is unmapped when the reader is
+     * garbage-collected.
+     */
     private static Reader open(Path file) throws IOException {
         Path copy = Files.createTempFile("synap-", ".mmdb");
         try {
@@ -83,13 +90,13 @@ public final class GeoLocator {
         }
     }
 
-    /** @param headers gives the value for a name in lower case; empty if there is none */
+    /** @param headers maps a lower-case header name to its value, or to an empty string */
     public GeoLocation locate(UnaryOperator<String> headers, String ip) {
         GeoLocation location = GeoLocationParser.ofHeaders(headers, header);
         return location.isKnown() ? location : locate(ip);
     }
 
-    /** A text that is no IP address has no location; it is never resolved as a name. */
+    /** Looks up an IP literal. Any other string has no location and never triggers a DNS lookup. */
     public GeoLocation locate(String ip) {
         Database current = database;
         if (current == null || ip.isEmpty()) {
@@ -111,13 +118,13 @@ public final class GeoLocator {
         try {
             InetAddress address =
                     InetAddress.ofLiteral(withPort.matches() ? withPort.group(withPort.group(1) == null ? 2 : 1) : ip);
-            // The reader would take the start of the address for one of IPv4.
+            // An IPv4-only database would misread the prefix of an IPv6 address as an IPv4 address.
             boolean isCovered =
                     address instanceof Inet4Address || reader.getMetadata().ipVersion() == 6;
-            Map<?, ?> found = isCovered ? reader.get(address, Map.class) : null;
-            return found == null
+            Map<?, ?> databaseEntry = isCovered ? reader.get(address, Map.class) : null;
+            return databaseEntry == null
                     ? GeoLocation.NONE
-                    : GeoLocationParser.ofJson(SnakeCaseJson.MAPPER.valueToTree(found), GeoLocation.Source.IP);
+                    : GeoLocationParser.ofJson(SnakeCaseJson.MAPPER.valueToTree(databaseEntry), GeoLocation.Source.IP);
         } catch (IOException | RuntimeException e) {
             LOG.debug("an address is invalid, or its entry in monitor.geo_file is damaged", e);
             return GeoLocation.NONE;

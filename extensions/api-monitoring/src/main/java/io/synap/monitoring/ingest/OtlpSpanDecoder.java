@@ -13,12 +13,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Reads the traces of OTLP/HTTP. The spans of HTTP servers become records, and all others are skipped. Confined to one thread. */
+/**
+ * Decodes OTLP/HTTP traces. HTTP server spans become request records; other spans are skipped. Confined to one thread.
+ */
 final class OtlpSpanDecoder {
     private static final String HEADER_ATTRIBUTE_PREFIX = "http.request.header.";
     private static final double NANOS_PER_MILLI = 1e6;
 
-    /** The attributes for each text of a record: that of the stable conventions, and then older ones. */
+    /**
+     * The span attributes for each string field of a record: the stable semantic convention first, then legacy names.
+     */
     private static final Map<String, List<String>> ATTRIBUTES_BY_FIELD = Map.of(
             "method", List.of("http.request.method", "http.method"),
             "path", List.of("url.path", "http.target", "url.full", "http.url", "http.route"),
@@ -100,7 +104,7 @@ final class OtlpSpanDecoder {
     }
 
     private static void copyHttpAttributes(RawRequestRecord record, LogAttributeCollector span, boolean hasFailed) {
-        // A span has no status code if its handler has thrown, or if its client has left.
+        // A span has no status code if the handler threw or the client disconnected.
         record.status = number(
                 span, hasFailed ? 500 : HttpRequestRecord.CLIENT_CLOSED_REQUEST, "http.response.status_code", "http.status_code");
         record.requestBytes = number(
@@ -124,7 +128,7 @@ final class OtlpSpanDecoder {
         }
     }
 
-    /** A value is an array. The older conventions have underscores in the names. */
+    /** Extracts the request headers. Values are arrays, and legacy conventions use underscores in header names. */
     private static Map<String, String> headers(LogAttributeCollector span) {
         Map<String, String> headers = new HashMap<>();
         span.map().forEach((name, values) -> {

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The fields of a record as a service has sent them, and the rules that all protocols share. Confined to one thread. */
+/** An unvalidated request record, with the validation that all ingest protocols share. Confined to one thread. */
 final class RawRequestRecord {
     private static final int TEXT_CHARS_MAX = 128;
     private static final Pattern METHOD = Pattern.compile("[A-Za-z_-]{1,20}");
@@ -22,22 +22,22 @@ final class RawRequestRecord {
     private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
     private static final long BYTES_MAX = 1L << 40;
 
-    /** By the names of a batch; a text that is not known is missing or empty. */
+    /** The string fields by JSON field name. A field that was not sent is absent or empty. */
     final Map<String, String> texts = new HashMap<>();
 
-    /** By names in lower case. */
+    /** The request headers by lower-case name. */
     Map<String, String> headers = Map.of();
 
     GeoLocation geo = GeoLocation.NONE;
 
-    // NaN if it was not sent.
+    // The request's start time, or NaN if the sender omitted it.
     double timeMillis = Double.NaN;
     double durationMillis = Double.NaN;
     double status = Double.NaN;
     double requestBytes;
     double responseBytes;
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /** Validates and normalizes the fields. @throws SynapException INVALID_ARGUMENT if a field is invalid */
     HttpRequestRecord toRecord(long nowMillis, GeoLocator geoLocator) {
         String method = text("method");
         require(METHOD.matcher(method).matches(), "method must be a word such as GET");
@@ -83,13 +83,13 @@ final class RawRequestRecord {
         return TextTruncation.truncate(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
     }
 
-    /** An id of zeros is no id. */
+    /** Normalizes a trace or span id. An all-zero id counts as absent. */
     private String hexId(String name) {
         String id = text(name);
         return id.isEmpty() ? id : OtlpLogsProtocol.normalizeId(id.toLowerCase(Locale.ROOT));
     }
 
-    /** Servlets have -1 for a size that is not known. */
+    /** Accepts -1, which servlets report for an unknown size, and maps it to 0. */
     private static long checkSize(double size) {
         require(size >= -1 && size <= BYTES_MAX, "request_bytes and response_bytes must be from 0 to 2^40");
         return Math.max(0, (long) size);

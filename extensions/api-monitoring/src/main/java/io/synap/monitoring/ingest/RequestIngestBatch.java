@@ -23,7 +23,10 @@ final class RequestIngestBatch {
     private static final int RECORDS_MAX = 100_000;
     private static final int REASONS_MAX = 10;
 
-    /** Spares most texts the search: a secret of a known form is longer than these parts, or has other characters. */
+    /**
+     * A fast path that skips redaction: every known secret format is longer than these path segments or uses other
+     * characters.
+     */
     private static final Pattern SECRET_FREE = Pattern.compile("(?:(?:[0-9a-f-]++|[a-z]++|[\\w.@-]{0,13}+)(?:/|\\z))*+");
 
     private final IngestHeapBudget.Reservation heap;
@@ -44,7 +47,7 @@ final class RequestIngestBatch {
         this.redactionSettings = new RedactionSettings(false, logRedaction.patterns());
     }
 
-    /** Runs the reader of one record, which adds it or skips it. The record is rejected if the reader finds it invalid. */
+    /** Runs the decoder of one record, which adds or skips it. A validation error rejects only that record. */
     void decodeRecord(Runnable decoder) {
         if (recordCount++ == RECORDS_MAX) {
             throw new SynapException(
@@ -75,7 +78,10 @@ final class RequestIngestBatch {
         }
     }
 
-    /** A template such as {@code /reset/{token:.+}} looks like a secret, so it is searched only if the path has one. */
+    /**
+     * A route template such as {@code /reset/{token:.+}} looks like a secret, so it is redacted only if the path
+     * contains one.
+     */
     private HttpRequestRecord redact(HttpRequestRecord record) {
         String path = redact(record.path());
         String endpoint = path.equals(record.path()) ? record.endpoint() : redact(record.endpoint());
@@ -91,19 +97,19 @@ final class RequestIngestBatch {
         return redactor.counts().isEmpty() ? text : redactedText;
     }
 
-    /** Takes heap for a capture. */
+    /** Reserves heap budget for a capture. */
     void reserveHeap(long bytes) {
         heap.reserve(bytes);
     }
 
     private void endBatch() {
-        // The command that appends the batches copies them.
+        // Reserve twice the size, because the append command copies the batches.
         heap.reserve(2L * encoder.bytes());
         events.add(encoder.toEvent());
         encoder = new RequestRecordEncoder();
     }
 
-    /** Returns when the records are on disk. */
+    /** Appends the records and blocks until they are durable. */
     Receipt commit(
             LogProjectStore store,
             RequestIngestCounters counters,

@@ -15,14 +15,14 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a batch of records: an array, {@code {"requests":[…]}}, or one record a line. Confined to one thread. */
+/** Decodes request records from a JSON array, {@code {"requests":[…]}}, or NDJSON. Confined to one thread. */
 final class RequestRecordJsonDecoder {
     private static final int HEADERS_MAX = 128;
 
-    /** One more than a snapshot keeps, so that it does not take the start of a value for the whole. */
+    /** One above the snapshot limit, so that the redactor can recognize a truncated value. */
     private static final int HEADER_CHARS_MAX = (8 << 10) + 1;
 
-    /** Of the objects around the texts of a capture, and of those of a header. */
+    /** The estimated heap overhead of a capture, excluding its string contents. */
     private static final int CAPTURE_OVERHEAD_BYTES = 2048;
 
     private static final int HEADER_OVERHEAD_BYTES = 128;
@@ -37,7 +37,7 @@ final class RequestRecordJsonDecoder {
         this.nowMillis = nowMillis;
     }
 
-    /** @throws SynapException MALFORMED if the body is not JSON; of JSON lines only that line is rejected */
+    /** @throws SynapException MALFORMED if the body is not JSON; in NDJSON, only the malformed line is rejected */
     void read(String contentType, byte[] body) {
         boolean declaresJsonLines = contentType.contains("ndjson") || contentType.contains("jsonl");
         boolean isJsonLines = declaresJsonLines || looksLikeJsonLines(body);
@@ -52,7 +52,7 @@ final class RequestRecordJsonDecoder {
         }
     }
 
-    /** The first two lines start an object. No printer of JSON does that within one value, unless that is an array. */
+    /** Whether the first line starts and ends like an object and more content follows. */
     private static boolean looksLikeJsonLines(byte[] body) {
         int start = LazyJsonValue.skipBlanks(body, 0, body.length);
         int end = LazyJsonValue.lineEnd(body, start);
@@ -60,7 +60,7 @@ final class RequestRecordJsonDecoder {
         return next < body.length && body[start] == '{' && body[end - (body[end - 1] == '\r' ? 2 : 1)] == '}';
     }
 
-    /** Returns the position after it. */
+    /** Decodes one top-level JSON value and returns its end position. */
     private int readValue(LazyJsonValue value) {
         LazyJsonValue records = value.isArray() ? value : value.member("requests");
         for (LazyJsonValue element : records == null ? List.of(value) : records.elements()) {
@@ -130,7 +130,7 @@ final class RequestRecordJsonDecoder {
                 body(capture, "response_body"));
     }
 
-    /** A body that is sent as an object or an array is its JSON. */
+    /** Reads a captured body. An object or array is stored as JSON text. */
     private static HttpCapture.Body body(LazyJsonValue capture, String name) {
         LazyJsonValue body = capture.member(name);
         String encoding = text(capture, name + "_encoding");
@@ -142,7 +142,10 @@ final class RequestRecordJsonDecoder {
         return new HttpCapture.Body(body == null ? "" : body.text(), encoding.equals("base64"), isTruncated);
     }
 
-    /** The values of a repeated header can be an array. Too many headers do not reject the record: a client could hide that way. */
+    /**
+     * Reads headers, whose values may be arrays. Excess headers are dropped, because rejecting the record would let a
+     * client evade monitoring.
+     */
     private static Map<String, String> headers(@Nullable LazyJsonValue object) {
         Map<String, String> headers = new LinkedHashMap<>();
         int count = 0;
@@ -175,7 +178,7 @@ final class RequestRecordJsonDecoder {
         return value == null ? "" : text(value);
     }
 
-    /** A number is its digits, because many services have such ids. */
+    /** Returns a scalar as a string. Numbers are accepted, because many services use numeric ids. */
     private static String text(LazyJsonValue value) {
         if (value.isObject() || value.isArray()) {
             throw ExtensionRequest.invalid(value.name() + " must be a text");

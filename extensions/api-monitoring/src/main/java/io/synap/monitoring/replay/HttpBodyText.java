@@ -16,13 +16,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The start of a body as text that can be searched for secrets. Immutable.
- *
- * @param text empty if the body is binary
- */
+/** The prefix of an HTTP body, decoded to text for redaction. Immutable. @param text empty if the body is binary */
 record HttpBodyText(String text, boolean truncated, boolean binary) {
-    /** Stands for a part of a multipart body that is no text. */
+    /** The placeholder for a binary part of a multipart body. */
     static final String BINARY = "[binary]";
 
     private static final Pattern BINARY_TYPE =
@@ -34,7 +30,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
     private static final Pattern PART_TYPE = Pattern.compile("(?im)^content-type: *(.*)");
     private static final Pattern BOUNDARY = Pattern.compile("(?i)^multipart/.*?boundary=\"?([^\";]{1,200})");
 
-    /** A part of a multipart body. Its head has the line of the boundary and the empty line. */
+    /** A part of a multipart body. {@code head} includes the boundary line, the headers and the blank line. */
     record Part(String head, String content, String end) {
         String type() {
             Matcher type = PART_TYPE.matcher(head);
@@ -42,7 +38,9 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         }
     }
 
-    /** Decompresses gzip and deflate, whatever the headers say, and never more than the limit. */
+    /**
+     * Decodes up to {@code bytesMax} bytes. Detects gzip and deflate by their magic bytes, regardless of the headers.
+     */
     static HttpBodyText of(byte[] rawBody, boolean truncated, String contentType, int bytesMax) {
         ByteArrayOutputStream decompressed = new ByteArrayOutputStream();
         boolean isTruncated = truncated;
@@ -81,7 +79,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         };
     }
 
-    /** @param bytes one character for each */
+    /** Decodes UTF-8, or returns empty for binary content. @param bytes the raw bytes as an ISO 8859-1 string */
     private static Optional<String> decode(String bytes, String contentType, boolean isTruncated) {
         CharBuffer text = CharBuffer.allocate(bytes.length());
         boolean isInvalid = StandardCharsets.UTF_8
@@ -94,10 +92,10 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         return isBinary ? Optional.empty() : Optional.of(text.toString());
     }
 
-    /** Empty unless the body is multipart. The parts together are the whole body, also if that is cut. */
+    /** Splits a multipart body losslessly, even a truncated one. Returns an empty list for other bodies. */
     static List<Part> parts(String body, String contentType) {
         Matcher boundary = BOUNDARY.matcher(contentType);
-        // A sender may have left out the header.
+        // Fall back to the first line as the boundary, in case the Content-Type header is missing.
         String firstLine = body.startsWith("--") ? body.lines().findFirst().orElse("") : "";
         String delimiter = boundary.find() ? "--" + boundary.group(1).strip() : firstLine;
         boolean hasParts = delimiter.length() > 2

@@ -33,24 +33,30 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses, redacts and stores captures, in one room for each project. No snapshot stays on the heap. Thread-safe. */
+/**
+ * Samples, rate-limits and redacts HTTP captures, and stores them as snapshots in one room per project. Snapshots are
+ * not cached on the heap. Thread-safe.
+ */
 public final class HttpCaptureStore implements HttpCapture.Sink {
-    /** A list has the id of each matching snapshot on the heap. */
+    /** The per-project limit. A list query holds the ids of all matching snapshots on the heap. */
     private static final int SNAPSHOTS_MAX = 20_000;
 
-    /** Services send batches, so the captures of so many seconds may come at once. */
+    /** The token bucket's capacity in seconds. Captures arrive in bursts, because services batch them. */
     private static final int BURST_SECONDS = 10;
 
-    /** A snapshot counts once more for each such part. This bounds the time for redaction, also of compressed bodies. */
+    /**
+     * A snapshot costs one extra token per this many bytes. This bounds redaction time, including for compressed
+     * bodies.
+     */
     private static final int TOKEN_BYTES = 32 << 10;
 
-    /** A snapshot can have megabytes. */
+    /** A small page size, because a snapshot can be several megabytes. */
     private static final int READ_EVENTS_MAX = 8;
 
     private static final int WRITE_BYTES_MAX = 1 << 20;
     private static final int WRITE_EVENTS_MAX = 200;
 
-    /** The project and the stream id. */
+    /** Matches a snapshot id: the project id followed by the stream id. */
     private static final Pattern ID = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,63})-(\\d{1,18}-\\d{1,18})");
 
     private final HttpReplayCounters counters;
@@ -58,9 +64,10 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     private final HttpReplaySettings settings;
     private final RandomGenerator random;
 
-    /** By the id of a project and the time of its creation. */
+    /** Keyed by project id and creation time, so that a recreated project starts with fresh state. */
     private final Map<Map.Entry<String, Long>, ProjectState> projectStates = new ConcurrentHashMap<>();
 
+    /** The token bucket and capture counters of one project. */
     private final class ProjectState {
         final HttpReplayCounters.Captures counts = new HttpReplayCounters.Captures();
         volatile @Nullable String lastError;
@@ -95,7 +102,10 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         this.random = new Random(store.nowMillis());
     }
 
-    /** Returns when the snapshots are on disk. A failure only counts, because a sender that repeats its batch repeats the records. */
+    /**
+     * Blocks until the snapshots are durable. Failures are counted instead of thrown, because a retry of the batch
+     * would duplicate its request records.
+     */
     @Override
     public void accept(String project, List<HttpCapture.Captured> captures) {
         ProjectState projectState;
@@ -183,7 +193,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                 .put("last_error", projectState.lastError);
     }
 
-    /** The oldest first. */
+    /** Streams a project's snapshots, oldest first. */
     Stream<StoredHttpCapture> scan(String project) {
         LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
         return rooms.snapshots()
@@ -191,7 +201,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                 .map(event -> new StoredHttpCapture(project, event));
     }
 
-    /** @throws SynapException REQUEST_NOT_FOUND if it is no id */
+    /** Extracts the project from a snapshot id. @throws SynapException REQUEST_NOT_FOUND if the id is malformed */
     static String projectOf(String id) {
         Matcher parts = ID.matcher(id);
         if (!parts.matches()) {
@@ -225,10 +235,11 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     }
 
     /**
-     * The summaries of the snapshots that have this correlation id or trace id, or one of these request ids, the oldest first. The
-     * caller checks the right to read the project.
+     * Finds the snapshots with this correlation or trace id, or with one of these request ids, oldest first. The caller
+     * must check read permission on the project.
      *
-     * @return each with {@code id}, and with the fields of its record; the id of that is {@code request_id}
+     * @return summaries with the snapshot {@code id} and the request record's fields, whose id is named
+     *     {@code request_id}
      */
     public List<ObjectNode> find(String project, String correlationId, Set<String> requestIds, int limit) {
         return scan(project)

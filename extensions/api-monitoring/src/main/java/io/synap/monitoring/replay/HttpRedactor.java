@@ -24,31 +24,33 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Redacts the parts of one request and its response, and notes the places. A text without a secret stays as it is, byte for byte,
- * so that it can be sent again. Confined to one thread.
+ * Redacts one HTTP request and its response, and records the redacted locations. Text without secrets is preserved byte
+ * for byte, so that it can be replayed. Confined to one thread.
  */
 final class HttpRedactor {
     static final int LOCATION_CHARS_MAX = 300;
 
     private static final int LOCATIONS_MAX = 100;
 
-    /** Bounds the work for places that repeat. */
+    /** Bounds the work when the same locations are reported repeatedly. */
     private static final int LOCATION_REPORTS_MAX = 500;
 
     private static final int CACHE_ENTRIES_MAX = 4096;
     private static final int HEADERS_MAX = 100;
     private static final int HEADER_CHARS_MAX = 8192;
 
-    /** Is read beyond the limit of a body, so that a secret at the limit is whole when it is searched for. */
+    /** Extra bytes read beyond the body limit, so that a secret that straddles the limit is still detected. */
     private static final int MARGIN_BYTES = 2048;
 
-    /** A shorter value of a cookie, such as a language, is not looked for in other places. */
+    /**
+     * Matches cookie values long enough to redact elsewhere too. Short values, such as a language code, are ignored.
+     */
     private static final Pattern LONG_COOKIE = Pattern.compile("=\"?([^\\s;,\"]{16,}+)");
 
     private static final Pattern FORM = Pattern.compile("[\\w.%\\[\\]-]++=\\S*+");
     private static final Pattern PART_NAME = Pattern.compile("(?i)[; ]name=\"?([^\";\\r\\n]*+)");
 
-    /** An element of XML, and an element of HTML such as a hidden input. The groups are a name and its value. */
+    /** Matches XML elements and HTML elements such as hidden inputs. Group 1 is the name, group 2 the value. */
     private static final List<Pattern> MARKUP = List.of(
             Pattern.compile("<([\\w:.-]++)[^<>]*+(?<!/)>\\s*+(?:<!\\[CDATA\\[)?+((?<=CDATA\\[)[^\\]]++|[^<]++)"),
             Pattern.compile("\\bname=[\"']([^\"'<>]{1,100})[\"'][^<>]{0,200}?\\b(?:value|content)=[\"']([^\"']++)"));
@@ -57,7 +59,10 @@ final class HttpRedactor {
     private final int bytesMax;
     private final Set<String> locations = new LinkedHashSet<>();
 
-    /** Of the present pass, by name and value. The names of JSON repeat, and a search costs far more than a lookup. */
+    /**
+     * The redaction results of the current pass, by name and value. JSON field names repeat, and scanning costs far
+     * more than a lookup.
+     */
     private final Map<List<String>, String> cache = new HashMap<>();
 
     private int locationReports;
@@ -71,7 +76,7 @@ final class HttpRedactor {
         this.bytesMax = bodyBytesMax;
     }
 
-    /** One that knows the same secrets, and has places of its own. */
+    /** Returns a redactor that shares the learned secrets but records its own locations. */
     HttpRedactor sibling() {
         return new HttpRedactor(textRedactor, bytesMax);
     }
@@ -83,24 +88,27 @@ final class HttpRedactor {
                 settings.bodyBytesMax());
     }
 
-    /** Finds the placeholders of these kinds, and those of a service that redacts its captures itself. */
+    /** Returns a pattern for the placeholders of these kinds, and for those of client-side redaction. */
     static Pattern placeholderPattern(Collection<String> kinds) {
         return Pattern.compile(kinds.stream()
                 .map(kind -> "|" + Pattern.quote(kind))
                 .collect(Collectors.joining("", "(?:\\[|%5B)(?:secret|binary|(?i:redacted)", ")(?:-\\d+)?(?:]|%5D)")));
     }
 
-    /** The kinds of the placeholders so far. */
+    /** Returns the kinds of the placeholders inserted so far. */
     List<String> kinds() {
         return List.copyOf(textRedactor.counts().keySet());
     }
 
-    /** Such as {@code /headers/cookie} or {@code /body/user/password}. Beyond the first hundred they name only the part. */
+    /**
+     * Returns the redacted locations, such as {@code /headers/cookie} or {@code /body/user/password}. After the first
+     * 100, only the top-level segment is recorded.
+     */
     List<String> locations() {
         return List.copyOf(locations);
     }
 
-    /** Notes the secrets of headers, so that they are also found where nothing marks them. */
+    /** Learns the values of secret headers, so that they are redacted wherever else they appear. */
     void learnSecrets(Map<String, String> headers) {
         headers.forEach((name, value) -> {
             if (SecretFieldFinder.isSecret(name) && value.length() <= HEADER_CHARS_MAX) {
@@ -111,7 +119,10 @@ final class HttpRedactor {
         });
     }
 
-    /** Repeats a redaction that has found further secrets, because they can also stand before the name that marks them. */
+    /**
+     * Runs a second pass if the first found secrets, because a value can appear before the field that identifies it as
+     * secret.
+     */
     <T> T redactInTwoPasses(Supplier<T> redact) {
         Map<String, Integer> countsBefore = textRedactor.counts();
         cache.clear();
@@ -128,13 +139,13 @@ final class HttpRedactor {
         return bytesMax + MARGIN_BYTES;
     }
 
-    /** @param prefix of the names of its places */
+    /** @param prefix the prefix of the location names, such as {@code response_} */
     RedactedHttpMessage redactMessage(String prefix, Map<String, String> headers, HttpBodyText body) {
         Map<String, String> redactedHeaders = new TreeMap<>();
         headers.entrySet().stream().limit(HEADERS_MAX).forEach(header -> {
             String location = "/" + prefix + "headers/" + header.getKey();
             String value = header.getValue();
-            // JSON with half a surrogate pair in a name cannot be read again.
+            // JSON with an unpaired surrogate in a field name cannot be parsed.
             redactedHeaders.put(
                     redactText(location, TextTruncation.truncate(InvisibleCharacterFilter.strip(header.getKey()), LOCATION_CHARS_MAX)),
                     recordIfChanged(location, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : redactHeader(header)));
@@ -167,7 +178,7 @@ final class HttpRedactor {
         return recordIfChanged(location, path, redactField("", redactSegments(path)));
     }
 
-    /** A segment can be percent-encoded, or a secret that is known from elsewhere. */
+    /** Redacts each path segment separately, because it may be percent-encoded or equal a learned secret. */
     private String redactSegments(String path) {
         return Stream.of(path.split("/", -1))
                 .map(segment -> {
@@ -178,7 +189,7 @@ final class HttpRedactor {
                 .collect(Collectors.joining("/"));
     }
 
-    /** A query or a form. */
+    /** Redacts a query string or a URL-encoded form. */
     String redactParameters(String location, String text) {
         StringJoiner result = new StringJoiner("&");
         for (String pair : text.split("&", -1)) {
@@ -204,7 +215,7 @@ final class HttpRedactor {
         return redactField(isSecret ? "secret" : name, value);
     }
 
-    /** The content decides, because a Content-Type is often wrong. */
+    /** Detects the format from the content, because the Content-Type is often wrong. */
     private String redactBody(String location, String text, String contentType, boolean canHaveParts) {
         List<HttpBodyText.Part> parts = canHaveParts ? HttpBodyText.parts(text, contentType) : List.of();
         if (!parts.isEmpty()) {
@@ -217,7 +228,7 @@ final class HttpRedactor {
         if (start.startsWith("<")) {
             return redactText(location, redactMarkup(location, text));
         }
-        // A value of a form that is not encoded can contain an ampersand, so the whole is searched too.
+        // An unencoded form value can contain an ampersand, so the whole text is scanned too.
         return redactText(
                 location, contentType.contains("urlencoded") || FORM.matcher(text).matches() ? redactParameters(location, text) : text);
     }
@@ -227,7 +238,7 @@ final class HttpRedactor {
         String name = nameMatcher.find() ? nameMatcher.group(1) : "";
         String partLocation = name.isEmpty() ? location : location + "/" + name;
         String content = recordIfChanged(partLocation, part.content(), redactParameterValue(name, redactBody(partLocation, part.content(), part.type(), false)));
-        // The lines of a head keep their ends.
+        // Redact the part headers line by line to preserve their CRLF terminators.
         return Stream.of(part.head().split("\r\n", -1))
                         .map(line -> redactText(partLocation, line))
                         .collect(Collectors.joining("\r\n"))
@@ -251,7 +262,7 @@ final class HttpRedactor {
         return recordIfChanged(location, original, text);
     }
 
-    /** @param name empty if the value has none */
+    /** @param name the field name, or empty for an unnamed value */
     String redactField(String name, String value) {
         if (cache.size() == CACHE_ENTRIES_MAX) {
             cache.clear();
@@ -269,7 +280,7 @@ final class HttpRedactor {
         return redacted;
     }
 
-    /** A name in a place can be a secret itself. */
+    /** Records a location after redacting it, because a field name can itself be a secret. */
     void recordLocation(String location, Supplier<String> suffix) {
         locations.add(
                 locations.size() < LOCATIONS_MAX && locationReports++ < LOCATION_REPORTS_MAX

@@ -12,17 +12,17 @@ public final class HttpReplayCounters implements ExtensionMetrics {
     public final LongAdder refused = new LongAdder();
     public final LongAdder failed = new LongAdder();
 
-    /** Each capture counts in one of these. */
+    /** Capture counts by outcome. Each capture increments exactly one counter. */
     public static final class Captures {
         public final LongAdder stored = new LongAdder();
 
-        /** No rule has chosen it, or it is that of a replay. */
+        /** Captures that were not sampled, or that came from a replay. */
         public final LongAdder skipped = new LongAdder();
 
-        /** It was beyond the rate. */
+        /** Captures dropped by the rate limit. */
         public final LongAdder dropped = new LongAdder();
 
-        /** Its room has refused it. */
+        /** Captures that could not be stored. */
         public final LongAdder failed = new LongAdder();
     }
 

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The request of a replay: a snapshot with the changes of the caller. Confined to one thread. */
+/** The outgoing request of a replay: a snapshot with the caller's overrides applied. Confined to one thread. */
 final class HttpReplayRequest {
     /** Tells a service that a request is a replay. Its value is the id of the snapshot. */
     static final String REPLAY_HEADER = "x-synap-replay";
@@ -34,12 +34,12 @@ final class HttpReplayRequest {
     private static final int PATH_CHARS_MAX = 4096;
     private static final int BODY_BYTES_MAX = 1 << 20;
 
-    /** They belong to one connection, or could lead to another host or path than the one that was checked. */
+    /** Hop-by-hop headers, and headers that could route the request to an unchecked host or path. */
     private static final Pattern RESERVED_HEADERS = Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
             + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
             + "|x-forwarded-(?:host|prefix)|forwarded|" + REPLAY_HEADER);
 
-    /** They describe the way or the encoding of the original request, and are sent only if the caller sets them. */
+    /** Routing, tracing and encoding headers of the original request. They are sent only if the caller sets them. */
     private static final Pattern STALE_HEADERS = Pattern.compile("accept-encoding|content-encoding|content-md5"
             + "|(?:content-|repr-)?digest|via|x-forwarded-.*|x-real-ip|traceparent|tracestate"
             + "|x-(?:request|correlation|causation)-id");
@@ -53,7 +53,7 @@ final class HttpReplayRequest {
     final Map<String, String> headers = new TreeMap<>();
     final byte[] body;
 
-    /** The places with placeholders that are left out. */
+    /** The headers and query parameters that were omitted because they contain redaction placeholders. */
     final List<String> omitted = new ArrayList<>();
 
     private final ExtensionRequest request;
@@ -80,7 +80,7 @@ final class HttpReplayRequest {
         headers.put(REPLAY_HEADER, httpCapture.id());
         body = buildBody(httpCapture.content().request());
         if (body.length == 0 && List.of("POST", "PUT", "PATCH").contains(method)) {
-            // Some servers answer 411 without it.
+            // Some servers respond with 411 if Content-Length is missing.
             headers.put("content-length", "0");
         }
         if (!unresolved.isEmpty()) {
@@ -90,7 +90,7 @@ final class HttpReplayRequest {
         }
     }
 
-    /** Whether a value is sent. */
+    /** Returns whether the value may be sent. Otherwise records its location as omitted or unresolved. */
     private boolean checkPlaceholders(String location, String value, boolean canBeOmitted) {
         if (placeholderMode.equals("send") || !placeholder.matcher(value).find()) {
             return true;
@@ -99,7 +99,9 @@ final class HttpReplayRequest {
         return false;
     }
 
-    /** A text replaces the query. An object sets parameters, and removes those that are null. */
+    /**
+     * Applies the query override: a string replaces the query, and an object sets parameters or removes them with null.
+     */
     private String buildQuery(String recorded) {
         boolean replacesQuery = request.json(QUERY).isTextual();
         Map<String, JsonNode> overrides = replacesQuery ? Map.of() : parseOverrides(QUERY);

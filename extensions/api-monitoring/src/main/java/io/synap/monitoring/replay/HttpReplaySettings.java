@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The settings of snapshots and their replay; the server's section {@code replay} explains them. Immutable.
+ * The snapshot and replay settings, documented in the {@code replay} configuration section. Immutable.
  *
- * @param personal whether personal data is redacted beside secrets
+ * @param personal whether personal data is redacted in addition to secrets
  */
 public record HttpReplaySettings(
         List<String> allowedHosts,

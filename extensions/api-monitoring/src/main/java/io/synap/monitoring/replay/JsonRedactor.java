@@ -10,11 +10,11 @@ import io.synap.extension.redaction.SecretFieldFinder;
 import java.io.IOException;
 
 /**
- * Redacts JSON or JSON lines in place, so that numbers, blanks and repeated names stay. What follows a cut or an error of syntax is
- * redacted as text. Confined to one thread.
+ * Redacts JSON or NDJSON in place, preserving number formats, whitespace and duplicate keys. From a truncation or
+ * syntax error on, the rest is redacted as plain text. Confined to one thread.
  */
 final class JsonRedactor {
-    /** The limit bounds the recursion of a comparison too. */
+    /** The nesting limit also bounds the recursion of {@link ResponseComparison}. */
     static final JsonFactory FACTORY = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .streamReadConstraints(
@@ -27,13 +27,15 @@ final class JsonRedactor {
     private final StringBuilder result = new StringBuilder();
     private int copiedEnd;
 
-    /** The end of the last whole token. */
+    /** The end offset of the last complete token. */
     private int tokenEnd;
 
     /** The name that marks the next value as secret; empty if there is none. */
     private String secretName = "";
 
-    /** The same for a field {@code value}, as in {@code {"name": "password", "value": "x"}}. */
+    /**
+     * The name that marks a sibling {@code value} field as secret, as in {@code {"name": "password", "value": "x"}}.
+     */
     private String siblingSecretName = "";
 
     private JsonRedactor(HttpRedactor redactor, String location, String text) {
@@ -62,7 +64,7 @@ final class JsonRedactor {
             if (secretName.isEmpty()) {
                 return result + redactor.redactText(location, text.substring(from));
             }
-            // The end of the value is not known.
+            // The end of the secret value is unknown, so drop the remaining text.
             redactor.recordLocation(location, () -> "/" + secretName);
             return result + ":\"[secret]";
         }

@@ -22,12 +22,15 @@ record PathGlob(String text) {
         return matches(text, path) || (text.endsWith("/**") && matches(text, path + "/"));
     }
 
-    /** Whether it matches the path or one of its parents. */
+    /** Whether the glob matches the path or one of its ancestors. */
     boolean covers(String path) {
         return matches(text + "/**", path + "/") || matches(path);
     }
 
-    /** Does not backtrack: {@code ends[n]} says that the symbols so far match n characters. */
+    /**
+     * Matches by dynamic programming, without backtracking: {@code ends[n]} is true if the pattern so far matches the
+     * first n characters.
+     */
     private static boolean matches(String pattern, String path) {
         boolean[] ends = new boolean[path.length() + 1];
         ends[0] = true;

@@ -5,7 +5,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-/** Percent-encoding that accepts any text. Stateless. */
+/** Lenient percent-encoding and decoding that tolerates malformed input. Stateless. */
 final class PercentEncoding {
     private static final Pattern STRAY_PERCENT = Pattern.compile("%(?!\\p{XDigit}{2})");
     private static final Pattern ILLEGAL = Pattern.compile("[^\\w.~!$&'()*+,;=:@/?%-]++");
@@ -20,7 +20,7 @@ final class PercentEncoding {
         return URLDecoder.decode(STRAY_PERCENT.matcher(text).replaceAll("%25"), StandardCharsets.UTF_8);
     }
 
-    /** The brackets of placeholders stay readable. */
+    /** Encodes a form value, except for brackets, so that redaction placeholders stay readable. */
     static String encodeForm(String text) {
         return encode(text).replace("%5B", "[").replace("%5D", "]");
     }
@@ -29,7 +29,7 @@ final class PercentEncoding {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** Encodes what a path or a query must not contain, and leaves the rest as it is. */
+    /** Encodes only the characters that are illegal in a path or query. */
     static String encodeIllegalChars(String text) {
         return ILLEGAL.matcher(STRAY_PERCENT.matcher(text).replaceAll("%25")).replaceAll(run -> encode(run.group()));
     }

@@ -6,19 +6,19 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The redacted headers and body of a request or a response. Immutable.
+ * The redacted headers and body of a request or response. Immutable.
  *
- * @param body decompressed
- * @param truncated whether the real body was longer
- * @param binary whether the body was left out, because it is no text
+ * @param body the decompressed body
+ * @param truncated whether the original body was longer
+ * @param binary whether the body was omitted because it is binary
  */
 record RedactedHttpMessage(Map<String, String> headers, String body, boolean truncated, boolean binary) {
-    /** The Content-Type without its parameters; empty if it has none. */
+    /** Returns the Content-Type without parameters, or an empty string if the header is missing. */
     String mediaType() {
         return headers.getOrDefault("content-type", "").split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
     }
 
-    /** @param prefix of the names of the fields */
+    /** @param prefix the prefix of the JSON field names */
     ObjectNode addTo(ObjectNode json, String prefix) {
         json.set(prefix + "headers", SnakeCaseJson.tree(headers));
         return json.put(prefix + "body", body)

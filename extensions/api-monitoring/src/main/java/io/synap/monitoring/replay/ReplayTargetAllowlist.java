@@ -18,9 +18,10 @@ final class ReplayTargetAllowlist {
     private static final int URL_CHARS_MAX = 1024;
     private static final int DECODINGS_MAX = 4;
 
-    /** Servers end a name at these characters, or ignore them at its end. */
+    /** Matches segment suffixes that servers may ignore: path parameters, queries and fragments. */
     private static final Pattern PARAMETERS = Pattern.compile("[;?#][^/]*+");
 
+    /** Matches leading spaces and trailing dots or spaces, which some servers strip from a segment. */
     private static final Pattern PADDING = Pattern.compile("^ ++|(?<![. ])[. ]++$");
 
     private final AllowedHosts hosts;
@@ -37,7 +38,7 @@ final class ReplayTargetAllowlist {
         return new SynapException(ErrorCode.REPLAY_REFUSED, reason);
     }
 
-    /** An allowed base URL, without a slash at its end. */
+    /** Checks the target against the allowlist and returns it without trailing slashes. */
     URI checkBaseUrl(String target) {
         URI url = AllowedHosts.parseUrl(target)
                 .filter(text -> text.length() <= URL_CHARS_MAX && !text.contains("?") && !text.contains("#"))
@@ -49,7 +50,7 @@ final class ReplayTargetAllowlist {
         return url;
     }
 
-    /** The path follows the host after a slash, so it cannot change the host. */
+    /** Builds the replay URL. The path must start with a slash, so that it cannot alter the host. */
     URI buildUrl(URI base, String path, String query) {
         if (!path.startsWith("/")) {
             throw refused("the path does not start with /");
@@ -64,7 +65,9 @@ final class ReplayTargetAllowlist {
         return hosts.allowedAddresses(url, resolved);
     }
 
-    /** Proxies and servers decode a path at different steps, so each form of it must pass. */
+    /**
+     * Checks every decoded variant against the blocked paths, because proxies and servers decode at different stages.
+     */
     private void checkPath(String path) {
         Set<String> variants = new HashSet<>(Set.of(path));
         for (int i = 0; i <= DECODINGS_MAX; i++) {
@@ -86,7 +89,10 @@ final class ReplayTargetAllowlist {
         }
     }
 
-    /** Empty for the root. A step upwards is refused, because it could also leave the path of the target. */
+    /**
+     * Returns the canonical path, which is empty for the root. Rejects {@code ..} segments, which could escape the
+     * target's base path.
+     */
     private static String normalize(String path) {
         String plain = Normalizer.normalize(path, Normalizer.Form.NFKC)
                 .toUpperCase(Locale.ROOT)

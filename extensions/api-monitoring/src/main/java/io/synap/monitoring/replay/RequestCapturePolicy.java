@@ -22,9 +22,9 @@ import java.util.regex.Pattern;
 /**
  * A project's request snapshot settings. Immutable.
  *
- * @param rules the first that matches a request decides; without rules all captures are kept
- * @param target of a replay that names none; empty for none
- * @param ignore paths in JSON that no comparison looks at
+ * @param rules the sampling rules; the first match applies, and without rules all captures are stored
+ * @param target the default replay target, or empty
+ * @param ignore the JSON paths excluded from response comparisons
  */
 record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore) {
     static final ProjectMetadataStore.Kind<RequestCapturePolicy> KIND =
@@ -37,9 +37,11 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
     private static final Pattern STATUSES = Pattern.compile("(?:[1-5](?:\\d\\d|xx)(?:,[1-5](?:\\d\\d|xx)){0,19})?");
 
     /**
-     * @param method such as {@code POST,PUT}; empty for all
-     * @param status such as {@code 404,5xx}; empty for all
-     * @param sample the share of the matching requests that is kept
+     * A sampling rule.
+     *
+     * @param method such as {@code POST,PUT}; empty matches all
+     * @param status such as {@code 404,5xx}; empty matches all
+     * @param sample the sampling rate, from 0 to 1
      */
     record Rule(String method, String path, String status, long durationMsMin, double sample) {
         private boolean matches(HttpRequestRecord record) {
@@ -56,7 +58,7 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
         return store.metadata().find(KIND, project, "").orElse(DEFAULT);
     }
 
-    /** @param random a random number from 0 to below 1 */
+    /** @param random a random number in [0, 1) */
     boolean shouldKeep(HttpRequestRecord record, double random) {
         return rules.stream()
                 .filter(rule -> rule.matches(record))
@@ -65,7 +67,7 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
                 .orElse(rules.isEmpty());
     }
 
-    /** With the settings that the request has. */
+    /** Returns a copy with the request's settings applied. */
     RequestCapturePolicy updatedFrom(ExtensionRequest request) {
         return new RequestCapturePolicy(
                 request.has(RULES) ? parseRules(request) : rules,
@@ -73,7 +75,7 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
                 request.has(IGNORE) ? parseIgnoredPaths(request) : ignore);
     }
 
-    /** The argument {@code ignore}. */
+    /** Parses and validates the {@code ignore} argument. */
     static List<String> parseIgnoredPaths(ExtensionRequest request) {
         return request.list(IGNORE, ITEMS_MAX).stream()
                 .map(text -> PathGlob.of("a path to ignore", text).text())

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Lists, shows, deletes and replays snapshots, and sets which a project keeps. Thread-safe. */
+/** Handles the commands that list, get, delete and replay snapshots, and configure the capture policy. Thread-safe. */
 public final class RequestReplayCommands {
     private final HttpReplayCounters counters;
     private final HttpReplaySettings settings;
@@ -64,7 +64,7 @@ public final class RequestReplayCommands {
         if (List.of("query", "body", "response_body").contains(request.text(ORDER_BY, ""))) {
             throw ExtensionRequest.invalid("snapshots cannot be ordered by their query or their bodies");
         }
-        // The filters come first, so that the rows of the page do not keep their bodies on the heap.
+        // Filter before paging, so that the rows can drop their bodies from the heap.
         Predicate<StoredHttpCapture> filter = StoredHttpCapture.LIST_SCHEMA.filter(request.arguments());
         ObjectNode paging = request.arguments().deepCopy().retain("order_by", "order", "limit", "offset", "cursor");
         try (ListHeapReservation heap = new ListHeapReservation(request)) {
@@ -75,7 +75,7 @@ public final class RequestReplayCommands {
         }
     }
 
-    /** Counts what a list keeps for the heap of requests: all ids, and the summaries up to the end of its page. */
+    /** Charges a list query to the request heap budget: all ids, plus the summaries up to the end of the page. */
     private static final class ListHeapReservation implements AutoCloseable {
         private static final int ID_BYTES = 128;
 
@@ -140,7 +140,7 @@ public final class RequestReplayCommands {
     private ExtensionReply configure(ExtensionRequest request) {
         String project = request.project();
         if (request.has(TARGET)) {
-            // The replays of others go there, with the secrets that they put in.
+            // The default target receives other users' replays, including any secrets that they supply.
             request.caller().requireReplay(project);
             if (!request.text(TARGET).isEmpty()) {
                 var _ = new ReplayTargetAllowlist(settings).checkBaseUrl(request.text(TARGET));

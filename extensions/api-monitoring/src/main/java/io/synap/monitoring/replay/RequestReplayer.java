@@ -23,14 +23,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Replays snapshots, each at most once for a call, and compares the responses. Thread-safe. */
+/** Replays a snapshot, without retries, and compares the response with the recorded one. Thread-safe. */
 final class RequestReplayer {
     private final HttpAndMailTransport outboundTransport;
     private final HttpReplaySettings settings;
     private final ReplayTargetAllowlist allowlist;
     private final Semaphore concurrencyPermits;
 
-    /** Collects the start of a response on an event loop. */
+    /** Buffers a response up to a size limit. Its callbacks run on an event loop. */
     private static final class Response implements HttpAndMailTransport.Receiver {
         private final CompletableFuture<Object> limitReached = new CompletableFuture<>();
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -68,8 +68,9 @@ final class RequestReplayer {
     }
 
     /**
-     * @param auditFields gets what the audit log may show
-     * @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED and TOO_MANY_REQUESTS if nothing was sent; REPLAY_FAILED
+     * @param auditFields receives the redacted details for the audit log
+     * @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED or TOO_MANY_REQUESTS if nothing was sent; otherwise
+     *     REPLAY_FAILED
      */
     ObjectNode replay(
             StoredHttpCapture httpCapture,
@@ -86,7 +87,7 @@ final class RequestReplayer {
         URI base = allowlist.checkBaseUrl(target);
         auditFields.put("target", redactor.redactField("", base.toString()));
         HttpReplayRequest replayRequest = new HttpReplayRequest(httpCapture, request);
-        // A response can repeat the secrets that the caller has put in.
+        // Learn the secrets that the caller supplied, because the response may echo them.
         HttpRedactor requestRedactor = redactor.sibling();
         requestRedactor.learnSecrets(replayRequest.headers);
         requestRedactor.redactMessage("", Map.of(), requestRedactor.decodeBody(replayRequest.body, false, replayRequest.headers));
@@ -122,7 +123,7 @@ final class RequestReplayer {
                 ResponseComparison.of(status, recorded.response(), response.status, replayed, ignored, placeholder));
     }
 
-    /** @param beforeSend runs before the request leaves, because the server can end before its response */
+    /** @param beforeSend runs before the request is sent, because this server may stop before the response arrives */
     private Response send(URI url, HttpReplayRequest replayRequest, int bytesMax, Runnable beforeSend) {
         if (!concurrencyPermits.tryAcquire()) {
             throw new SynapException(
@@ -152,15 +153,15 @@ final class RequestReplayer {
         } catch (TimeoutException e) {
             throw new SynapException(
                     ErrorCode.REPLAY_FAILED,
-                    "no whole response within " + settings.timeout().toMillis() + " ms (replay.timeout_millis)");
+                    "no complete response within " + settings.timeout().toMillis() + " ms (replay.timeout_millis)");
         } catch (ExecutionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
             throw new SynapException(
                     ErrorCode.REPLAY_FAILED,
-                    "no whole response: " + Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+                    "no complete response: " + Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            // Not SHUTTING_DOWN, after which a client repeats its request.
+            // SHUTTING_DOWN would make the client retry, which would replay the request twice.
             throw new SynapException(ErrorCode.REPLAY_FAILED, "the server has stopped before the response");
         }
     }

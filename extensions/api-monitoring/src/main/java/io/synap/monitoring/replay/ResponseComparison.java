@@ -25,8 +25,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two responses. The structure is the status, the media type, and the paths in JSON with their types. All elements of an
- * array have one path there, so their number and order are matters of value. Confined to one thread.
+ * Compares a recorded and a replayed response by structure and by value. The structure is the status, the media type,
+ * and the JSON paths with their types. Array elements share one structural path, so array length and order count as
+ * value differences. Confined to one thread.
  */
 final class ResponseComparison {
     private static final int DIFFERENCES_MAX = 100;
@@ -41,7 +42,7 @@ final class ResponseComparison {
     private final Pattern placeholder;
     private final ObjectNode result = SnakeCaseJson.object();
 
-    /** Where the structure differs. Values are not compared there. */
+    /** The paths with a structural difference, whose type mismatches are not reported again as value changes. */
     private final Set<String> structuralPaths = new HashSet<>();
 
     private boolean isSameStructure = true;
@@ -53,7 +54,7 @@ final class ResponseComparison {
         this.placeholder = placeholder;
     }
 
-    /** @param placeholder finds what is redacted */
+    /** @param placeholder matches redaction placeholders */
     static ObjectNode of(
             int recordedStatus,
             RedactedHttpMessage recorded,
@@ -67,7 +68,7 @@ final class ResponseComparison {
         result.putObject("content_type").put("recorded", recorded.mediaType()).put("replayed", replayed.mediaType());
         List.of("added", "removed", "type_changed", "changed").forEach(result::putArray);
         String comparedAs = comparison.compareBodies(recorded, replayed);
-        // A sender may have left out the headers.
+        // The capture may have been sent without headers.
         boolean isSameType =
                 recorded.mediaType().isEmpty() || recorded.mediaType().equals(replayed.mediaType());
         return result.put("same_structure", comparison.isSameStructure && isSameType && recordedStatus == status)
@@ -80,7 +81,7 @@ final class ResponseComparison {
         if (recorded.truncated() || replayed.truncated() || recorded.binary() || replayed.binary()) {
             boolean isBinary = recorded.binary() || replayed.binary();
             isSameValues = false;
-            // The structure of a cut body is unknown.
+            // The structure of a truncated body is unknown.
             isSameStructure = isBinary;
             return isBinary ? "binary" : "truncated";
         }
@@ -101,7 +102,7 @@ final class ResponseComparison {
         return "json";
     }
 
-    /** A missing node if the text is not JSON. */
+    /** Returns a {@link MissingNode} if the text is not JSON. */
     private static JsonNode parse(String text) {
         try (JsonParser parser = JsonRedactor.FACTORY.createParser(text)) {
             JsonNode tree = READER.readTree(parser);
@@ -111,7 +112,7 @@ final class ResponseComparison {
         }
     }
 
-    /** The lists have all values at this path. */
+    /** Compares types recursively. Each list holds all values of one response at this structural path. */
     private void compareStructure(String path, List<JsonNode> before, List<JsonNode> after) {
         if (isIgnored(path)) {
             return;
@@ -134,7 +135,7 @@ final class ResponseComparison {
                         fieldsAfter.getOrDefault(name, List.of()));
             }
         }
-        // An empty array says nothing about its elements.
+        // The element type of an empty array is unknown.
         List<JsonNode> elementsBefore = elements(before);
         List<JsonNode> elementsAfter = elements(after);
         if (!elementsBefore.isEmpty() && !elementsAfter.isEmpty()) {
@@ -142,7 +143,7 @@ final class ResponseComparison {
         }
     }
 
-    /** @param structuralPath the path with stars for the indexes */
+    /** @param structuralPath the path with array indexes replaced by {@code *} */
     private void compareValues(String path, String structuralPath, JsonNode before, JsonNode after) {
         if (before.equals(after) || isIgnored(path)) {
             return;
@@ -164,7 +165,7 @@ final class ResponseComparison {
         }
     }
 
-    /** A redacted value is not known, so it equals any other. */
+    /** Compares scalars. A redacted value is unknown, so it matches any string. */
     private boolean isSame(JsonNode before, JsonNode after) {
         if (before.isNumber() && after.isNumber()) {
             return before.decimalValue().compareTo(after.decimalValue()) == 0;
@@ -201,7 +202,7 @@ final class ResponseComparison {
                 path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.LOCATION_CHARS_MAX);
     }
 
-    /** As JSON; null if the value is absent. */
+    /** Returns the value as abridged JSON, or null if it is missing. */
     private static @Nullable String abridgedJson(JsonNode value) {
         return value.isMissingNode() ? null : TextTruncation.abridge(value.toString(), VALUE_CHARS_MAX);
     }

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * A stored request with its response. Its event has two lines of JSON, so that a list parses only the first: the summary, and the
- * {@link Content}. Confined to one thread.
+ * A snapshot: a stored request with its response. The event holds two JSON lines, the summary and the {@link Content},
+ * so that listing only has to parse the first. Confined to one thread.
  */
 final class StoredHttpCapture {
     private static final int QUERY_CHARS_MAX = 16_384;
@@ -26,8 +26,10 @@ final class StoredHttpCapture {
     static final ListQuerySchema<StoredHttpCapture> LIST_SCHEMA = fields();
 
     /**
+     * The query, headers and bodies of a snapshot.
+     *
      * @param redacted see {@link HttpRedactor#locations}
-     * @param kinds of its placeholders
+     * @param kinds the kinds of redaction placeholders in the content
      */
     record Content(
             String query,
@@ -85,7 +87,7 @@ final class StoredHttpCapture {
                 .orderedBy("time_ms", true);
     }
 
-    /** The data of the event of a capture. Nothing of it is stored that has not passed the redactor. */
+    /** Encodes a capture as an event payload. All captured content passes through the redactor. */
     static byte[] redactAndEncode(HttpCapture.Captured captured, HttpRedactor redactor) {
         HttpCapture capture = captured.capture();
         HttpRequestRecord record = captured.record();
@@ -122,7 +124,7 @@ final class StoredHttpCapture {
 
     private static HttpBodyText decodeBody(
             HttpRedactor redactor, HttpCapture.Body body, long size, Map<String, String> headers) {
-        // A sender can leave out a body.
+        // A body that the sender omitted counts as truncated.
         boolean truncated = body.truncated() || (size > 0 && body.content().isEmpty());
         try {
             byte[] bytes = body.base64()
@@ -143,7 +145,7 @@ final class StoredHttpCapture {
         return offset;
     }
 
-    /** A field of the summary; empty if it is not known. */
+    /** Returns a summary field, or an empty string if it is missing. */
     String text(String name) {
         return summary.path(name).asText("");
     }
@@ -156,12 +158,12 @@ final class StoredHttpCapture {
         return content.get();
     }
 
-    /** An estimate, without the content. */
+    /** Estimates the heap size, excluding the content. */
     long heapBytes() {
         return SUMMARY_OVERHEAD_BYTES + 2L * summaryBytes;
     }
 
-    /** Frees the heap of the content. */
+    /** Drops the content so that it can be garbage-collected, and returns this capture. */
     StoredHttpCapture withoutContent() {
         content = () -> Content.NONE;
         return this;

@@ -1,4 +1,4 @@
-/** Snapshots of requests and their responses: which are kept, their redaction, their replay, and the comparison of responses. */
+/** Request and response snapshots: sampling, redaction, replay and response comparison. */
 @NullMarked
 package io.synap.monitoring.replay;
 

@@ -5,17 +5,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The headers and bodies of a request and its response, as a service has sent them: nothing is redacted yet. Immutable.
+ * The unredacted headers and bodies of a request and its response, as reported by a service. Immutable.
  *
- * @param query without the question mark
- * @param headers with names in lower case, as {@code responseHeaders}
+ * @param query the query string without the question mark
+ * @param headers keyed by lower-case name, like {@code responseHeaders}
  */
 public record HttpCapture(
         String query, Map<String, String> headers, Body body, Map<String, String> responseHeaders, Body responseBody) {
-    /**
-     * @param content the text, or the bytes in Base64
-     * @param truncated whether the real body was longer
-     */
+    /** @param content the text, or Base64-encoded bytes @param truncated whether the original body was longer */
     public record Body(String content, boolean base64, boolean truncated) {
         public static final Body EMPTY = new Body("", false, false);
     }
@@ -24,7 +21,10 @@ public record HttpCapture(
 
     /** Consumes the captures. Thread-safe. */
     public interface Sink {
-        /** Gets those of one batch, after its records are stored, on a thread that may wait. It must not throw: the sender would repeat the batch. */
+        /**
+         * Receives the captures of one batch after its records are stored. May block, but must not throw, because the
+         * sender would retry the batch.
+         */
         void accept(String project, List<Captured> captures);
     }
 }

@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The counts of records of requests, for the metrics. Thread-safe. */
+/** The metrics of request record ingestion. Thread-safe. */
 public final class RequestIngestCounters implements ExtensionMetrics {
-    /** By the way in which they have come. */
+    /** Stored records by ingest protocol. */
     public final Map<String, LongAdder> received =
             Map.of("http", new LongAdder(), "otlp", new LongAdder(), "edge", new LongAdder());
 
     public final LongAdder rejected = new LongAdder();
 
-    // Requests to this server that have no record.
+    // This and the next two counters count dropped records of the server's own requests, by reason.
     public final LongAdder overflowed = new LongAdder();
     public final LongAdder notWritable = new LongAdder();
     public final LongAdder failed = new LongAdder();
@@ -27,9 +27,9 @@ public final class RequestIngestCounters implements ExtensionMetrics {
     public void collect(MetricScrapeSink sink) {
         sink.counter(
                 "monitor_received_records_total",
-                "Records of requests that were stored, by protocol.",
+                "Stored request records, by protocol.",
                 points -> received.forEach((protocol, records) -> points.add(records, "protocol", protocol)));
-        sink.counter("monitor_rejected_records_total", "Records of requests that were invalid.", rejected);
+        sink.counter("monitor_rejected_records_total", "Request records rejected as invalid.", rejected);
         sink.counter(
                 "monitor_dropped_records_total",
                 "Requests to monitor.paths that have no record, by reason.",

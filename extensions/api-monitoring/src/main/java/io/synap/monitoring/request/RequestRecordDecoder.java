@@ -14,11 +14,14 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Decodes what {@link RequestRecordEncoder} has encoded. An event of another type has no records. A damaged one gives an
- * IllegalArgumentException, possibly after some of its records. Confined to one thread.
+ * Decodes the events of {@link RequestRecordEncoder}. Events of other types yield no records. A corrupt event throws
+ * IllegalArgumentException, possibly after emitting some records. Confined to one thread.
  */
 public final class RequestRecordDecoder {
-    /** In rows they are all the same. Those of paths and ids are missing if they can be skipped. */
+    /**
+     * One reader per column; in the row format, all are the same reader. Path and id columns are absent when they are
+     * skipped.
+     */
     private final List<ColumnReader> columns;
 
     private final boolean includesPathsAndIds;
@@ -44,7 +47,7 @@ public final class RequestRecordDecoder {
         return records;
     }
 
-    /** The records without their paths and ids, which are empty. This is faster: it creates no text for each record. */
+    /** Emits the records with empty paths and ids, which avoids allocating strings for each record. */
     public static void forEachSummary(RoomEvent<byte[]> event, Consumer<HttpRequestRecord> consumer) {
         read(event, false, consumer);
     }
@@ -127,7 +130,7 @@ public final class RequestRecordDecoder {
                 geo);
     }
 
-    /** Moves to the next field. */
+    /** Advances to the next field and returns whether it differs from the previous record. */
     private boolean nextFieldChanged() {
         boolean isSet = (changeMask & 1) != 0 && nextColumn < columns.size();
         in = isSet ? columns.get(nextColumn) : in;
@@ -151,7 +154,7 @@ public final class RequestRecordDecoder {
         return text;
     }
 
-    @SuppressWarnings("EnumOrdinal") // The order is stored.
+    @SuppressWarnings("EnumOrdinal") // The ordinals are part of the storage format.
     private GeoLocation readLocation() {
         int reference = in.readVarintBelow(locationDictionary.size() + 1);
         if (reference != 0) {

@@ -13,29 +13,30 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Encodes records as one event; docs/internals/data-format.md has the format, and {@link RequestRecordDecoder} reads it. A record has only the
- * fields in which it differs from the one before, and texts that many requests share are written once. Confined to one thread.
+ * Encodes a batch of request records as one event, which {@link RequestRecordDecoder} reads; see
+ * docs/internals/data-format.md. Each record is delta-encoded against the previous one, and repeated strings are
+ * dictionary-encoded. Confined to one thread.
  *
- * <p>The format in rows and the one in columns have the same values. In rows, all columns are the same buffer.
+ * <p>The row and columnar formats hold the same values. In the row format, all columns write to one buffer.
  */
 public final class RequestRecordEncoder {
     public static final String TYPE = "requests";
 
     static final int VERSION = 1;
 
-    /** Coordinates are stored in these parts of a degree, which are about 11 m. */
+    /** The fixed-point scale of coordinates. One unit is about 11 m. */
     static final double UNITS_PER_DEGREE = 10_000;
 
-    /** Fields of the event: how many records it has, and the earliest and the latest of their times. */
+    /** The event fields for the record count and for the earliest and latest record time. */
     private static final String COUNT = "count";
 
     private static final String FROM = "from";
     private static final String TO = "to";
 
-    /** A reader keeps a page of events on the heap. */
+    /** Limits the event size, because readers hold a page of events on the heap. */
     private static final int BATCH_BYTES_MAX = 64 << 10;
 
-    /** It also keeps the records of one event, which can be much larger than their encoding. */
+    /** Limits the decoded size of an event, which can far exceed its encoded size. */
     static final int BATCH_RECORDS_MAX = 8192;
 
     private static final int BATCH_CHARS_MAX = 1 << 20;
@@ -43,18 +44,21 @@ public final class RequestRecordEncoder {
     /** The delta base of the first record. */
     static final HttpRequestRecord DELTA_BASE = HttpRequestRecord.of(0, "", "", 0, 0);
 
-    /** The bytes of the mask of changed fields. */
+    /** The size of the bit mask that marks changed fields. */
     static final int MASK_BYTES = 3;
 
-    /** Of the paths and ids of a batch in columns. With shared prefixes, a hostile batch could have gigabytes. */
+    /**
+     * Limits the decoded paths and ids of a columnar batch. With prefix compression, a malicious batch could expand to
+     * gigabytes.
+     */
     static final int COLUMN_CHARS_MAX = 2 * BATCH_CHARS_MAX;
 
-    /** The start, the duration and the mask have the first columns, and each field of the mask a further one. */
+    /** The leading columns: start time, duration and change mask. One column per masked field follows. */
     static final int FIXED_COLUMNS = 3;
 
     static final int COLUMNS = FIXED_COLUMNS + 18;
 
-    /** The columns before the paths and ids, which form a group of their own. */
+    /** The number of columns in the first compression group. Paths and ids form the second group. */
     static final int SUMMARY_COLUMNS = FIXED_COLUMNS + 11;
 
     private final ColumnWriter[] columns = new ColumnWriter[COLUMNS];
@@ -64,8 +68,7 @@ public final class RequestRecordEncoder {
     private int chars;
     private HttpRequestRecord previous = DELTA_BASE;
 
-    // Of the record that is being written: the fields that have changed, the index of the next field, and the present
-    // column.
+    // One bit per changed field of the record being encoded.
     private int changeMask;
     private int fieldIndex;
     private ColumnWriter out;
@@ -85,7 +88,10 @@ public final class RequestRecordEncoder {
         locationDictionary.put(GeoLocation.NONE, 1);
     }
 
-    /** An event of {@link #toEvent} in columns, which needs feature level 7; itself if that is smaller. */
+    /**
+     * Converts a row event from {@link #toEvent} to the columnar format, which needs feature level 7. Returns the
+     * original if that is no larger.
+     */
     static NewEvent<byte[]> toColumnar(NewEvent<byte[]> rows) {
         RequestRecordEncoder batch = new RequestRecordEncoder(true);
         RequestRecordDecoder.read(rows.data(), true, batch::add);
@@ -104,14 +110,14 @@ public final class RequestRecordEncoder {
         return Integer.parseInt(event.fields().getOrDefault(COUNT, "0"));
     }
 
-    /** Whether an event can have records from one time to before another. */
+    /** Whether the event's time range overlaps [fromMillis, toMillis). */
     public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
         return count(event) > 0
                 && Long.parseLong(event.fields().get(FROM)) < toMillis
                 && Long.parseLong(event.fields().get(TO)) >= fromMillis;
     }
 
-    /** Event loops call it for each request, so the usual record allocates nothing. */
+    /** Appends a record. Runs on event loops for every request, so the common case does not allocate. */
     public void add(HttpRequestRecord record) {
         columns[0].writeZigZag(record.timeMillis() - previous.timeMillis());
         fromMillis = Math.min(fromMillis, record.timeMillis());
@@ -151,7 +157,7 @@ public final class RequestRecordEncoder {
         count++;
     }
 
-    /** The same records, with locations for the addresses of those that have none. */
+    /** Returns a copy in which records without a location are geolocated by IP address. */
     public RequestRecordEncoder withLocations(Function<String, GeoLocation> locator) {
         RequestRecordEncoder located = new RequestRecordEncoder();
         RequestRecordDecoder.read(
@@ -169,7 +175,7 @@ public final class RequestRecordEncoder {
         return out.length();
     }
 
-    /** Whether further records belong into another batch. */
+    /** Whether the batch has reached one of its size limits. */
     public boolean isFull() {
         return bytes() >= BATCH_BYTES_MAX || count >= BATCH_RECORDS_MAX || chars >= BATCH_CHARS_MAX;
     }
@@ -204,7 +210,7 @@ public final class RequestRecordEncoder {
         }
     }
 
-    /** Paths and ids usually start as those before them. */
+    /** Writes the length of the ASCII prefix shared with the previous value, then the remaining suffix. */
     private void writePrefixCompressed(String text, String previousValue) {
         if (beginField(!text.equals(previousValue))) {
             int prefixLength = 0;
@@ -218,7 +224,7 @@ public final class RequestRecordEncoder {
         }
     }
 
-    @SuppressWarnings("EnumOrdinal") // The order is stored.
+    @SuppressWarnings("EnumOrdinal") // The ordinals are part of the storage format.
     private void writeLocation(GeoLocation geo) {
         if (writeReference(locationDictionary, geo)) {
             out.writeVarint(geo.source().ordinal());
@@ -240,7 +246,10 @@ public final class RequestRecordEncoder {
         }
     }
 
-    /** Writes the number of a value, or 0 if the value has none yet and must follow. */
+    /**
+     * Writes the value's dictionary index. For an unseen value, writes 0 and returns true; the caller must then write
+     * the value.
+     */
     private <T> boolean writeReference(Map<T, Integer> dictionary, T value) {
         Integer reference = dictionary.get(value);
         if (reference == null) {

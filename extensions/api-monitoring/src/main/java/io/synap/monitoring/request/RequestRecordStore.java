@@ -15,14 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The room with the records of a project. Each event is a {@link RequestRecordEncoder}. The room exists from the first record on,
- * and is deleted with its project. Its methods wait for the server. Immutable, thread-safe.
+ * Stores a project's request records in a room, one {@link RequestRecordEncoder} batch per event. The room is created
+ * with the first record and deleted with the project. Methods block. Immutable, thread-safe.
  */
 public final class RequestRecordStore {
-    /** The id of a project is published on this channel when its room has grown. A message can be lost. */
+    /** The pub/sub channel that receives the project id after each append. Delivery is best-effort. */
     public static final String CHANNEL = "synap.logs.requests";
 
-    /** About 1 MB. */
+    /** Limits a page to about 1 MB. */
     private static final int PAGE_EVENTS = 16;
 
     private final LogProjectStore store;
@@ -35,7 +35,7 @@ public final class RequestRecordStore {
         this.project = project;
     }
 
-    /** The ids of the projects that have such a room, also of those that are deleted softly. */
+    /** Returns the ids of the projects that have a request room, including soft-deleted projects. */
     public static List<String> projects(SynapClient client) {
         return client.rooms(Codec.bytes())
                 .blocking()
@@ -48,7 +48,7 @@ public final class RequestRecordStore {
         return room.name();
     }
 
-    /** As {@link #appendBatches}, and returns when they are on disk. */
+    /** Encodes the records, appends them with {@link #appendBatches}, and blocks until they are durable. */
     public void append(List<HttpRequestRecord> records) {
         List<RequestRecordEncoder> batches = new ArrayList<>();
         for (HttpRequestRecord record : records) {
@@ -61,16 +61,16 @@ public final class RequestRecordStore {
     }
 
     /**
-     * Appends all batches or none.
+     * Appends the batches atomically.
      *
-     * @param durable whether to return only when they are on disk
+     * @param durable whether to block until they are on disk
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND
      */
     public void appendBatches(List<NewEvent<byte[]>> batches, boolean durable) {
         if (batches.isEmpty()) {
             return;
         }
-        // Under the lock, so that no room is created for a project that is being removed.
+        // Hold the metadata lock, so that no room is created for a project that is being removed.
         boolean hasHistory = store.metadata().exclusively(() -> {
             LogProjectDefinition definition = store.metadata().project(project);
             store.createRequestRoom(definition);
@@ -86,12 +86,15 @@ public final class RequestRecordStore {
         var _ = store.client().pubsub().publish(CHANNEL, project);
     }
 
-    /** Some batches from an offset or a time of receipt on, the oldest first; none at the end, or without a room. */
+    /**
+     * Reads a page of batches from an offset or ingestion time, oldest first. The page is empty at the end or if the
+     * room does not exist.
+     */
     public List<RoomEvent<byte[]>> read(From from) {
         return page(ReadOptions.from(from));
     }
 
-    /** As {@link #read}, the newest first. */
+    /** Like {@link #read}, but newest first. */
     public List<RoomEvent<byte[]>> readBackwards(From from) {
         return page(ReadOptions.backwardsFrom(from));
     }

@@ -1,4 +1,4 @@
-/** Records of HTTP requests, and the room in which a project keeps them. */
+/** Encodes, stores and lists the HTTP request records of a project. */
 @NullMarked
 package io.synap.monitoring.request;
 

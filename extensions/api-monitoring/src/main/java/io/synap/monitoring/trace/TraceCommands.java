@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /** The command that shows a trace. Thread-safe. */
 public final class TraceCommands {
-    /** The limit on further ids per search. */
+    /** The maximum number of related ids that a search follows. */
     static final int IDS_MAX = 16;
 
     private static final int CONCURRENT_SEARCHES_MAX = 2;
@@ -40,7 +40,7 @@ public final class TraceCommands {
     private final LogSearchIndex index;
     private final HttpCaptureStore captureStore;
     private final Supplier<JobService> jobs;
-    /** Each search has pages of events and its tree on the heap. */
+    /** Limits concurrent searches, because each holds event pages and its tree on the heap. */
     private final Semaphore searchPermits = new Semaphore(CONCURRENT_SEARCHES_MAX, true);
 
     public TraceCommands(
@@ -77,7 +77,7 @@ public final class TraceCommands {
         }
     }
 
-    /** A second round looks for the other correlation ids and trace ids of what the first has found. */
+    /** Searches for the id, then for the other correlation and trace ids in the results, and builds the tree. */
     private ObjectNode trace(String id, TraceSearchState searchState) {
         Set<String> ids = new LinkedHashSet<>(List.of(id));
         if (id.matches("[\\dA-Fa-f]{32}")) {

@@ -15,7 +15,7 @@ import java.util.Set;
 
 /** Searches the index for a project's log records. Confined to one thread. */
 final class TraceLogSearch implements TraceSearchState.Scan {
-    // The names of attributes.
+    // Common log attribute names for each kind of id.
     private static final List<String> CORRELATION =
             List.of("correlationId", "correlation_id", "CorrelationId", "correlation.id", "mdc.correlationId");
     private static final List<String> REQUEST =
@@ -35,7 +35,10 @@ final class TraceLogSearch implements TraceSearchState.Scan {
         this.valuesByField = valuesByField;
     }
 
-    /** By field, what a record of these ids, or of the requests and jobs that were found, can have. */
+    /**
+     * Returns the values to search for in each log field: these ids, plus the ids of the requests and jobs found so
+     * far.
+     */
     static Map<String, Set<String>> searchValues(TraceSearchState searchState, Set<String> ids) {
         Map<String, Set<String>> valuesByField = new HashMap<>(Map.of("trace_id", ids));
         Set<String> requestIds = withNodeIds(ids, searchState.nodes(TraceTreeNode.Kind.REQUEST));
@@ -85,7 +88,7 @@ final class TraceLogSearch implements TraceSearchState.Scan {
                 .childOf("job", attribute(entry, JOB))
                 .childOf("request", attribute(entry, REQUEST))
                 .causedBy(attribute(entry, CAUSATION));
-        // The id of a record is unique only in its project, and a record causes nothing.
+        // A log record is never a parent, and its id is unique only within its project.
         node.names.clear();
         return node;
     }

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Lists the queues, and adds a scan for each one that the caller may read. Queues have no index of headers. Confined to one thread. */
+/**
+ * Lists the queues and schedules a full scan of each one that the caller may read, because message headers are not
+ * indexed. Confined to one thread.
+ */
 final class TraceQueueSearch implements TraceSearchState.Scan {
     private static final int PAGE_SIZE = 256;
 
@@ -95,7 +98,10 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
         }
     }
 
-    /** In any spelling, such as {@code correlation_id}, {@code correlationId} or {@code X-Correlation-Id}. */
+    /**
+     * Looks up a header in any spelling, such as {@code correlation_id}, {@code correlationId} or
+     * {@code X-Correlation-Id}.
+     */
     private static String header(StoredMessage message, String normalizedName) {
         for (Map.Entry<String, String> entry : message.headers().entrySet()) {
             String name = entry.getKey().replace("-", "").replace("_", "");

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Reads the records of a project's requests, the newest first. Confined to one thread. */
+/** Scans a project's request records for the ids of a trace, newest first. Confined to one thread. */
 final class TraceRequestSearch implements TraceSearchState.Scan {
     private static final int SNAPSHOTS_MAX = 1000;
 
@@ -74,7 +74,7 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
         return node;
     }
 
-    /** Gives these requests of one project the ids of their snapshots. */
+    /** Adds {@code snapshot_id} to each of a project's request nodes that has a snapshot. */
     static void addSnapshots(HttpCaptureStore captureStore, String project, List<TraceTreeNode> requests) {
         Set<String> requestIds = new HashSet<>();
         Set<String> correlationIds = new HashSet<>(Set.of(""));
@@ -84,11 +84,11 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
                 correlationIds.add(request.correlationId.isEmpty() ? request.traceId : request.correlationId);
             }
         }
-        Set<ObjectNode> found = new LinkedHashSet<>();
+        Set<ObjectNode> snapshots = new LinkedHashSet<>();
         correlationIds.stream()
                 .limit(TraceCommands.IDS_MAX + 1)
-                .forEach(id -> found.addAll(captureStore.find(project, id, requestIds, SNAPSHOTS_MAX)));
-        for (ObjectNode snapshot : found) {
+                .forEach(id -> snapshots.addAll(captureStore.find(project, id, requestIds, SNAPSHOTS_MAX)));
+        for (ObjectNode snapshot : snapshots) {
             requests.stream()
                     .filter(request -> !request.json.has("snapshot_id") && isSnapshotOf(snapshot, request.json))
                     .findFirst()
@@ -96,7 +96,9 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
         }
     }
 
-    /** Services can repeat ids or send none, and the path of a snapshot is redacted. */
+    /**
+     * Matches on several fields, because request ids can be duplicated or missing and the snapshot's path is redacted.
+     */
     private static boolean isSnapshotOf(ObjectNode snapshot, ObjectNode request) {
         return snapshot.path("time_ms").asLong() == request.path("time_ms").asLong()
                 && snapshot.path("request_id")

@@ -16,7 +16,7 @@ final class TraceRoomSearch implements TraceSearchState.Scan {
     private final SynapClient client;
     private final TraceSearchState searchState;
     private final String correlationId;
-    /** A shard and a position in it. */
+    /** The scan cursor, formatted as {@code shard.position}. */
     private String cursor = "0.0";
 
     TraceRoomSearch(SynapClient client, TraceSearchState searchState, String correlationId) {
@@ -76,7 +76,7 @@ final class TraceRoomSearch implements TraceSearchState.Scan {
         return members.getOrDefault(name, Value.nothing()).integer();
     }
 
-    /** Clients of the Redis protocol can store anything as the headers. */
+    /** Returns an empty map if the member is not an object. Redis clients can store any value as the headers. */
     private static Map<String, Value> object(Map<String, Value> members, String name) {
         Value value = members.getOrDefault(name, Value.nothing());
         boolean isObject =

@@ -22,17 +22,17 @@ import java.util.stream.Stream;
 
 /** One search's results so far, and its limits. Confined to one thread. */
 final class TraceSearchState {
-    /** A source that was cut short. */
+    /** A source whose results are incomplete, with the reason. */
     record Gap(String source, String reason) {}
 
-    /** Reads one page of a room, a queue or a project. */
+    /** A paged scan of a room, queue or project. */
     interface Scan {
-        /** Returns whether there is more. */
+        /** Reads one page and returns whether more pages remain. */
         boolean readNextPage();
     }
 
     final ExtensionRequest.Caller caller;
-    /** Those that the caller may read. */
+    /** The projects that the caller may read. */
     final List<String> projects;
 
     final long fromMillis;
@@ -55,7 +55,10 @@ final class TraceSearchState {
         sourceTimeout = Duration.ofMillis(request.integer(TIMEOUT_MS, 2000));
     }
 
-    /** Only what the caller may read gets here, so nothing else counts for a limit. Returns whether there is space for more. */
+    /**
+     * Adds a node and returns false if the limit for its kind is exceeded. Callers pass only readable nodes, so others
+     * never count toward the limit.
+     */
     boolean add(TraceTreeNode node) {
         if (node.timeMillis < fromMillis || node.timeMillis >= toMillis || nodes.containsKey(node.key)) {
             return true;
@@ -80,12 +83,12 @@ final class TraceSearchState {
         gaps.add(new Gap(kind.text() + "s", reason));
     }
 
-    /** The time that is left for the present source. */
+    /** Returns the remaining time budget of the current source. */
     Duration remainingTime() {
         return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
     }
 
-    /** Runs scans in turn, so that a large one does not take the time of all. A scan may add further ones. */
+    /** Runs the scans round-robin, so that a large scan cannot starve the others. A scan may enqueue more scans. */
     void run(TraceTreeNode.Kind kind, Deque<Scan> scans) {
         deadlineNanos = System.nanoTime() + sourceTimeout.toNanos();
         while (!scans.isEmpty() && counts.getOrDefault(kind, 0) <= limit && !caller.isDisconnected()) {

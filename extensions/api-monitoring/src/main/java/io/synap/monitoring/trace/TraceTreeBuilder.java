@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the tree of a trace's nodes. Each node appears once, whatever the nodes say. Confined to one thread. */
+/**
+ * Builds the tree of a trace. Each node appears exactly once, even if parent references form a cycle. Confined to one
+ * thread.
+ */
 final class TraceTreeBuilder {
-    /** A level is two levels of JSON, and parsers have limits. */
+    /** Each tree level adds two levels of JSON nesting, which parsers limit. */
     static final int DEPTH_MAX = 24;
 
     private final TraceSearchState searchState;
@@ -29,7 +32,7 @@ final class TraceTreeBuilder {
         Map<String, List<TraceTreeNode>> nodesByName = new HashMap<>();
         ordered.forEach(node -> node.names.forEach(
                 name -> nodesByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(node)));
-        // The newest first, so that a cycle is opened at its oldest node.
+        // Link the newest nodes first, so that a cycle is broken at its oldest node.
         for (TraceTreeNode node : ordered.reversed()) {
             for (TraceTreeNode.Reference reference : node.parentReferences) {
                 TraceTreeNode parent = closestParent(nodesByName.getOrDefault(reference.name(), List.of()), node);
@@ -42,15 +45,15 @@ final class TraceTreeBuilder {
         }
     }
 
-    /** Of several with one name, the last that has started by the time of the child, or else the first. */
+    /** Returns the latest candidate that started no later than the child, or else the earliest candidate. */
     private static @Nullable TraceTreeNode closestParent(List<TraceTreeNode> candidates, TraceTreeNode child) {
-        TraceTreeNode found = null;
+        TraceTreeNode closest = null;
         for (TraceTreeNode candidate : candidates) {
-            if (!candidate.equals(child) && (found == null || candidate.timeMillis <= child.timeMillis)) {
-                found = candidate;
+            if (!candidate.equals(child) && (closest == null || candidate.timeMillis <= child.timeMillis)) {
+                closest = candidate;
             }
         }
-        return found;
+        return closest;
     }
 
     private boolean isDescendant(TraceTreeNode node, TraceTreeNode ancestor) {
@@ -61,7 +64,9 @@ final class TraceTreeBuilder {
         return current != null;
     }
 
-    /** The nodes without a parent, with their children. Nodes that are too deep are put into the last level. */
+    /**
+     * Returns the root nodes with their descendants. Nodes beyond the depth limit are flattened into the deepest level.
+     */
     ArrayNode roots() {
         ArrayNode roots = SnakeCaseJson.MAPPER.createArrayNode();
         ordered.forEach(node -> node.json.putArray("children"));

@@ -12,7 +12,7 @@ import java.util.List;
 final class TraceTreeNode {
     static final int TEXT_CHARS_MAX = 256;
 
-    /** In the order in which nodes of the same time are shown. */
+    /** The node types. Their declaration order breaks ties between equal timestamps. */
     enum Kind implements LowerCaseEnum {
         REQUEST,
         EVENT,
@@ -21,18 +21,18 @@ final class TraceTreeNode {
         LOG
     }
 
-    /** A node names its parent by an id, or by a span. {@code link} says which field has it. */
+    /** A reference to a parent by id or span. {@code link} names the field that holds the reference. */
     record Reference(String link, String name) {}
 
     final Kind kind;
-    /** Equal for the same thing, if it is found twice. */
+    /** The deduplication key. */
     final String key;
 
     final long timeMillis;
     final ObjectNode json = SnakeCaseJson.object();
-    /** By these other nodes can name it. */
+    /** The ids by which other nodes can reference this node as their parent. */
     final List<String> names = new ArrayList<>();
-    /** The first one that exists is its parent. */
+    /** The parent references in priority order. The first that resolves is used. */
     final List<Reference> parentReferences = new ArrayList<>();
 
     String correlationId = "";
@@ -50,7 +50,7 @@ final class TraceTreeNode {
         }
     }
 
-    /** Leaves out an empty text. */
+    /** Sets a JSON field, unless the value is empty. */
     TraceTreeNode text(String field, String value) {
         if (!value.isEmpty()) {
             json.put(field, TextTruncation.abridge(value, TEXT_CHARS_MAX));
@@ -79,13 +79,13 @@ final class TraceTreeNode {
         return this;
     }
 
-    /** It belongs to a trace, and has happened within this span. */
+    /** Sets the trace id and adds the enclosing span as a parent reference. */
     TraceTreeNode inSpan(String trace, String span) {
         traceId = trace;
         return text("trace_id", trace).childOf("span", span.isEmpty() ? "" : spanName(trace, span));
     }
 
-    /** The same from a header of W3C, which may be wrong or empty. */
+    /** Sets the trace and span from a W3C {@code traceparent} header. Ignores an invalid or empty header. */
     TraceTreeNode inSpan(String traceparent) {
         Traceparent parsed = Traceparent.of(traceparent);
         return parsed.isValid() ? inSpan(parsed.traceId(), parsed.parentId()) : this;

@@ -6,17 +6,16 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * The key of one request series. Immutable.
- *
- * @param route the template of the path
- */
+/** The key of one request time series. Immutable. @param route the route template */
 public record EndpointKey(String project, String service, String method, String route) {
-    /** The filters on series. */
+    /** The fields by which series can be filtered. */
     static final ListQuerySchema<EndpointKey> FIELDS =
             addFields(ListQuerySchema.of("project", EndpointKey::project), Function.identity());
 
-    /** The series for the endpoints beyond a limit. No request has it, because each has a method. */
+    /**
+     * Returns the catch-all key for endpoints beyond the cardinality limit. Its empty method cannot collide with a real
+     * request.
+     */
     static EndpointKey overflow(String project) {
         return new EndpointKey(project, "", "", "(other)");
     }
@@ -29,16 +28,12 @@ public record EndpointKey(String project, String service, String method, String 
                 .searching("service", "method", "endpoint");
     }
 
-    /**
-     * The series that pass {@code search} and the filters among these arguments.
-     *
-     * @throws SynapException INVALID_ARGUMENT
-     */
+    /** Builds a predicate from {@code search} and the filter arguments. @throws SynapException INVALID_ARGUMENT */
     public static Predicate<EndpointKey> filter(ObjectNode arguments) {
         return FIELDS.filter(arguments);
     }
 
-    /** The same for the arguments of a list whose rows have further fields. */
+    /** Like {@link #filter}, but ignores filters on fields that are not part of the key. */
     static Predicate<EndpointKey> filterIgnoringOtherFields(ObjectNode arguments) {
         ObjectNode endpointArguments = arguments.objectNode();
         arguments.forEachEntry((name, value) -> {
@@ -58,7 +53,7 @@ public record EndpointKey(String project, String service, String method, String 
         return FIELDS.textOf(name, this);
     }
 
-    /** About the heap of its texts and of its id, which a list keeps. */
+    /** Estimates the heap size of the key's strings and its id, both of which a list query retains. */
     int heapBytes() {
         return 2 * Character.BYTES * (project.length() + service.length() + route.length());
     }
@@ -67,7 +62,7 @@ public record EndpointKey(String project, String service, String method, String 
         return method.isEmpty();
     }
 
-    /** The length keeps the service apart from what follows, whatever it contains. */
+    /** Returns a unique id. The service name is length-prefixed, because it can contain any character. */
     String id() {
         return project + " " + service.length() + ":" + service + " " + method + " " + route;
     }

@@ -10,7 +10,7 @@ import java.util.Locale;
 
 /** One endpoint's metrics in a time range. Immutable. */
 public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey endpoint, RequestStatistics statistics) {
-    /** The fields of a row that covers the whole range of its list. */
+    /** The list schema for rows that each aggregate the whole query range. */
     static final ListQuerySchema<EndpointMetricsRow> RANGE_SCHEMA = RequestStatistics.addFields(
                     EndpointKey.addFields(
                             ListQuerySchema.<EndpointMetricsRow>of(
@@ -31,7 +31,7 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
         return new EndpointMetricsRow(interval.startMs(), interval.endMs(), series.endpoint(), series.statistics());
     }
 
-    /** As JavaScript writes a date. */
+    /** Formats a time like JavaScript's {@code Date.toISOString()}. */
     static String formatTime(long millis) {
         return TIME.format(Instant.ofEpochMilli(millis));
     }

@@ -12,20 +12,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A query's time range, in whole minutes. Its methods throw INVALID_ARGUMENT. Immutable.
+ * A query's time range, aligned to minutes. Parsing throws INVALID_ARGUMENT. Immutable.
  *
- * @param finest the finest level that is still kept at its start
+ * @param finest the finest resolution still retained at the start of the range
  */
 record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
 
-    /** The year 10000. */
+    /** The upper bound of all ranges: the start of the year 10000. */
     private static final long END_MILLIS = 253_402_300_800_000L;
 
     private static final long SIZE_MILLIS_MAX = 366 * RollupResolution.DAY.millis;
     private static final Pattern SIZE = Pattern.compile("(\\d{1,11})([smhd]?)");
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
 
-    /** @param defaultLengthMillis without {@code startDate} */
+    /** @param defaultLengthMillis the range length if {@code startDate} is absent */
     static QueryTimeRange of(ExtensionRequest request, long nowMillis, long defaultLengthMillis) {
         long to = parseTime(request, END_DATE, nowMillis + 1);
         long from = parseTime(request, START_DATE, Math.max(0, RollupResolution.MINUTE.ceiling(to) - defaultLengthMillis));
@@ -36,7 +36,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
                 RollupResolution.MINUTE.floor(from), RollupResolution.MINUTE.ceiling(to), RollupResolution.MINUTE);
     }
 
-    /** All time, unless the request has bounds. */
+    /** Parses a range that is unbounded by default. */
     static QueryTimeRange ofList(ExtensionRequest request) {
         return of(request, END_MILLIS - 1, END_MILLIS);
     }
@@ -52,7 +52,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         return millis;
     }
 
-    /** The argument {@code windowSize} in milliseconds; 0 if the request does not have it. */
+    /** Returns the {@code windowSize} argument in milliseconds, or 0 if it is absent. */
     static long parseWindowSize(ExtensionRequest request) {
         if (!request.has(WINDOW_SIZE)) {
             return 0;
@@ -76,7 +76,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         return millis;
     }
 
-    /** Moves each end at which the finer windows are no longer kept to the next bound of the coarser ones. */
+    /** Widens the range to coarser window boundaries wherever retention has removed the finer windows. */
     QueryTimeRange widenToRetained(RollupQuery query, RollupResolution coarsest) {
         QueryTimeRange range = this;
         for (RollupResolution resolution = RollupResolution.MINUTE; resolution != coarsest; resolution = resolution.coarser()) {

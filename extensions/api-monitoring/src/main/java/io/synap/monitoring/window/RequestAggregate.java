@@ -9,9 +9,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** An aggregate of requests. Merging two gives the aggregate of all their requests. Confined to one thread. */
+/**
+ * Mergeable request metrics: a latency histogram, error counts, byte totals and counts per country. Confined to one
+ * thread.
+ */
 final class RequestAggregate {
-    /** The objectives for the 95th and the 99th percentile. */
+    /** The Apdex thresholds, which are the p95 and p99 latency objectives. */
     private static final long FAST_MICROS = 200_000;
 
     private static final long TOLERABLE_MICROS = 500_000;
@@ -24,7 +27,7 @@ final class RequestAggregate {
     private long errors;
     private long clientErrors;
 
-    /** A fast request has two, a tolerable one has one. */
+    /** Two points per fast request and one per tolerable request. */
     private long apdexPoints;
 
     private long requestBytes;
@@ -40,12 +43,12 @@ final class RequestAggregate {
         add(record.geo().country(), 1);
     }
 
-    /** Adds what {@link #encode} has returned. */
+    /** Merges an aggregate serialized by {@link #encode}. */
     RequestAggregate add(byte[] encoded) {
         return add(encoded, true);
     }
 
-    /** @param withCountries they can take more heap than all the rest */
+    /** @param withCountries whether to merge the counts per country, which can dominate heap usage */
     RequestAggregate add(byte[] encoded, boolean withCountries) {
         ByteBuffer in = ByteBuffer.wrap(encoded);
         errors += Varints.number(in);
@@ -68,7 +71,7 @@ final class RequestAggregate {
         countries.computeIfAbsent(country, _ -> new long[1])[0] += count;
     }
 
-    /** Sizes are what senders claim, so their sum stops at the greatest number. */
+    /** Saturates at {@code Long.MAX_VALUE}, because sizes come from untrusted senders. */
     private static long saturatedAdd(long first, long second) {
         return first + second < 0 ? Long.MAX_VALUE : first + second;
     }
@@ -90,12 +93,12 @@ final class RequestAggregate {
         return durations.count();
     }
 
-    /** About how much heap it uses. */
+    /** Estimates the heap size. */
     int heapBytes() {
         return FIXED_BYTES + durations.bytes() + countries.size() * COUNTRY_BYTES;
     }
 
-    /** The number of requests of each country; the unknown one is empty. */
+    /** Returns the request count per country code. An empty code means unknown. */
     Stream<Map.Entry<String, Long>> countries() {
         return countries.entrySet().stream().map(entry -> Map.entry(entry.getKey(), entry.getValue()[0]));
     }

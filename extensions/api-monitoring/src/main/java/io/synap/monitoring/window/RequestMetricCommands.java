@@ -16,16 +16,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Lists and adds up the windows of one project, or of all that the caller may read. Thread-safe. */
+/** Lists and aggregates the rollup windows of one project, or of all projects that the caller may read. Thread-safe. */
 public final class RequestMetricCommands {
     public static final String METRICS = "/api/v1/monitor/metrics";
 
-    /** A list has its rows on the heap. */
+    /** Bounds the rows that a list query holds on the heap. */
     private static final int ROWS_MAX = 20_000;
 
     private static final int POINTS_MAX = 1500;
 
-    /** Without {@code windowSize}, a series has the least of these sizes that gives at most so many points. */
+    /** Without {@code windowSize}, a series uses the smallest default window that yields at most this many points. */
     private static final int POINTS_DEFAULT = 300;
 
     private static final List<Long> DEFAULT_WINDOW_MINUTES = List.of(1L, 5L, 15L, 60L, 360L, 1440L, 10_080L, 527_040L);

@@ -14,21 +14,21 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Tells one client which windows of a minute have changed. It keeps only positions, so a slow client gets the latest
- * metrics and leaves out those between. Confined to one thread at a time.
+ * A change feed of one-minute windows for one subscriber. It stores only positions, so a slow subscriber skips
+ * intermediate updates and receives the latest metrics. Confined to one thread at a time.
  */
 public final class RequestMetricFeed {
     public static final int PROJECTS_MAX = 100;
 
-    /** They stay on the heap while the client does not read. */
+    /** Bounds the rows per poll, which stay on the heap until the subscriber reads them. */
     private static final int ROWS_MAX = 100;
 
-    /** The room of a project's open windows, and its last commit, at the start of a round. */
+    /** The position of a project's open-window room and its last commit number, at the start of a polling round. */
     private record Position(long epoch, long nextOffset, long commit) {
         static final Position NONE = new Position(0, 0, 0);
     }
 
-    /** The series of a minute that a round still has to return. It returns them in the order of their ids. */
+    /** A cursor over the changed series of one minute, which are returned in id order. */
     private record PendingWindow(String project, RollupInterval interval, long afterCommit, String afterId) {}
 
     private final ObjectNode arguments;
@@ -56,12 +56,15 @@ public final class RequestMetricFeed {
         return projects;
     }
 
-    /** Whether a round has further series, so that the next call of {@link #pollChanges} needs no pause. */
+    /** Whether the current round has more series, so that {@link #pollChanges} can be called again without delay. */
     public boolean hasMore() {
         return !pendingWindows.isEmpty();
     }
 
-    /** Some of the series that have changed since they were returned; at first those of the present minute. It waits. */
+    /**
+     * Returns the next page of series that changed since they were last returned, starting with the current minute.
+     * Blocks on storage reads.
+     */
     public List<EndpointMetricsRow> pollChanges(LogProjectStore store) {
         if (pendingWindows.isEmpty()) {
             startRound(store);
@@ -91,7 +94,7 @@ public final class RequestMetricFeed {
         return rows;
     }
 
-    /** Starts a round with the minutes that have changed. A project without a commit needs no call of its own. */
+    /** Queues the changed minutes. A project's checkpoint is read only if it has a new commit. */
     private void startRound(LogProjectStore store) {
         List<String> projects = checkProjectLimit(RollupQuery.projects(store, arguments, mayRead));
         positions.keySet().retainAll(Set.copyOf(projects));
@@ -99,7 +102,7 @@ public final class RequestMetricFeed {
         hasStarted = true;
         RollupStore.openRooms(store, projects).forEach((project, room) -> {
             Position saved = positions.get(project);
-            // Commits start again in a project that was created again.
+            // Commit numbers restart when a project is recreated.
             Position previous = saved == null || saved.epoch() != room.epoch() ? Position.NONE : saved;
             if (previous.nextOffset() != room.nextOffset()) {
                 RollupCheckpoint checkpoint = new RollupStore(store, project).checkpoint();

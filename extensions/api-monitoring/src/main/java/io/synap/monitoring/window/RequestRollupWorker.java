@@ -23,16 +23,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rolls up the requests of all projects while this server may write. One {@link RollupTransaction} runs at a time, so the heap does
- * not grow with the number of projects. It has a thread from the first record on. Thread-safe.
+ * Rolls up the request records of all projects while this server accepts writes. Only one {@link RollupTransaction}
+ * runs at a time, so heap usage is independent of the number of projects. The worker thread starts with the first
+ * record. Thread-safe.
  */
 public final class RequestRollupWorker {
     private static final Logger LOG = LoggerFactory.getLogger(RequestRollupWorker.class);
 
-    /** Records wait so long for further ones, because each commit writes their whole window. */
+    /** The delay between rounds. It batches records, because each commit rewrites whole windows. */
     private static final long PAUSE_MILLIS = 500;
 
-    /** Messages can be lost, so all projects are checked after so many rounds. */
+    /** Wake-up messages can be lost, so all projects are scanned after this many rounds. */
     private static final int ROUNDS_PER_SCAN = 120;
 
     private static final long RETRY_MILLIS = 2000;
@@ -40,9 +41,9 @@ public final class RequestRollupWorker {
     /**
      * The result of {@link #process}.
      *
-     * @param records that it has aggregated
-     * @param sealedWindows minutes, hours and days that it has completed
-     * @param removedWindows those that were too old
+     * @param records the number of aggregated records
+     * @param sealedWindows the number of minute, hour and day windows sealed
+     * @param removedWindows the number of windows removed by retention
      */
     public record Processed(long projects, long records, long sealedWindows, long removedWindows) {}
 
@@ -64,7 +65,7 @@ public final class RequestRollupWorker {
     private @Nullable Listening subscription;
     private @Nullable ScheduledExecutorService executor;
 
-    /** Starts nothing. */
+    /** Creates the worker without starting it. */
     public RequestRollupWorker(LogProjectStore store, RollupSettings settings, RollupCounters counters) {
         this.settings = settings;
         this.counters = counters;
@@ -72,7 +73,7 @@ public final class RequestRollupWorker {
         this.watermark = new RollupWatermark(store.clock());
     }
 
-    /** Closes windows by the present clock, also if that was just set forward. */
+    /** Sets the watermark to the wall clock, even if the clock has just jumped forward. */
     public void syncWatermarkToClock() {
         var _ = watermark.syncToClock();
     }
@@ -84,7 +85,7 @@ public final class RequestRollupWorker {
         RequestRecordStore.projects(store.client()).forEach(this::wake);
     }
 
-    /** A step that runs can still commit. That is safe: see {@link RollupStore#commit}. */
+    /** Stops the worker. A running transaction may still commit, which {@link RollupStore#commit} makes safe. */
     public synchronized void stop() {
         started = false;
         if (subscription != null) {
@@ -101,7 +102,7 @@ public final class RequestRollupWorker {
     private synchronized void subscribe() {
         if (started
                 && (subscription == null || subscription.ended().toCompletableFuture().isDone())) {
-            // A subscription starts in the background. The scan finds what it has missed.
+            // Subscribing is asynchronous, so schedule a scan to cover missed messages.
             roundsUntilScan.set(2);
             subscription = Live.forEach(store.client().pubsub().subscribe(RequestRecordStore.CHANNEL), item -> {
                 if (item instanceof PubSubItem.Message<String> message) {
@@ -113,7 +114,7 @@ public final class RequestRollupWorker {
         }
     }
 
-    /** Tells that a project can have records that are not aggregated. Does not wait. */
+    /** Signals that a project may have unaggregated records. Does not block. */
     synchronized void wake(String project) {
         if (!started || !LogProjectStore.isId(project) || dueMillisByProject.size() >= ProjectMetadataStore.ITEMS_MAX) {
             return;
@@ -136,14 +137,14 @@ public final class RequestRollupWorker {
                 roundsUntilScan.set(ROUNDS_PER_SCAN);
             }
         });
-        // Projects take turns, without a pause while one is behind.
+        // Process projects round-robin, without pausing while any has a backlog.
         Set<String> laggingProjects = new HashSet<>();
         do {
             for (String project : List.copyOf(dueMillisByProject.keySet())) {
                 long now = store.nowMillis();
                 laggingProjects.remove(project);
                 if (!roundExecutor.isShutdown() && dueMillisByProject.getOrDefault(project, Long.MAX_VALUE) <= now) {
-                    // A message that arrives during the step adds it again.
+                    // Remove it first, so that a wake-up during the step schedules the project again.
                     dueMillisByProject.remove(project);
                     if (!tryRun(project, () -> stepAndReschedule(project, laggingProjects))) {
                         dueMillisByProject.put(project, now + RETRY_MILLIS);
@@ -164,7 +165,7 @@ public final class RequestRollupWorker {
         }
     }
 
-    /** Logs only the first of the failures in a row. */
+    /** Runs the task and returns whether it succeeded. Logs only the first of consecutive failures. */
     private boolean tryRun(String project, Runnable work) {
         try {
             work.run();
@@ -194,8 +195,8 @@ public final class RequestRollupWorker {
     }
 
     /**
-     * Aggregates the records that all projects have at this moment, seals the windows that are due, and applies the
-     * retention. It runs on the caller's thread, and does nothing while this server may not write.
+     * Aggregates the pending records of all projects, seals the due windows and applies retention, on the caller's
+     * thread. Does nothing while this server does not accept writes.
      */
     public Processed process() {
         Processed total = new Processed(0, 0, 0, 0);
@@ -212,7 +213,7 @@ public final class RequestRollupWorker {
         return total;
     }
 
-    /** The same for one project. */
+    /** Aggregates, seals and applies retention for one project. */
     public Processed process(String project) {
         RollupStore rollupStore = new RollupStore(store, project);
         long end = rollupStore.requestRoomInfo().map(RoomInfo::nextOffset).orElse(0L);

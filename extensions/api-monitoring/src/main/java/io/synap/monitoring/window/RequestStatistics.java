@@ -10,11 +10,11 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The reported metrics of some requests. Durations are in milliseconds. Immutable.
+ * Summary statistics of a set of requests. Durations are in milliseconds. Immutable.
  *
- * @param errors those with a status of 500 or more
- * @param clientErrors those with a status from 400 to 499
- * @param apdex the share of the fast ones, and half that of the tolerable ones
+ * @param errors the number of 5xx responses
+ * @param clientErrors the number of 4xx responses
+ * @param apdex the Apdex score: (fast + tolerable / 2) / count
  */
 public record RequestStatistics(
         long count,
@@ -32,7 +32,7 @@ public record RequestStatistics(
 
     private static final MathContext DIGITS = new MathContext(6);
 
-    /** The fields that have no value without a request. */
+    /** The fields that are null in JSON when the count is 0. */
     private static final List<Map.Entry<String, ToDoubleFunction<RequestStatistics>>> DECIMALS = List.of(
             Map.entry("errorRate", RequestStatistics::errorRate),
             Map.entry("p50Latency", RequestStatistics::p50),
@@ -61,17 +61,17 @@ public record RequestStatistics(
         return schema;
     }
 
-    /** From 0 to 1. */
+    /** Returns the ratio of 5xx responses, from 0 to 1. */
     public double errorRate() {
         return (double) errors / Math.max(1, count);
     }
 
-    /** From 0 to 100. */
+    /** Returns the quality score from 0 to 100: Apdex weighted by the success rate. */
     double quality() {
         return 100 * apdex * (1 - errorRate());
     }
 
-    /** To six digits. */
+    /** Rounds to six significant digits. */
     public static double rounded(double value) {
         return new BigDecimal(value, DIGITS).doubleValue();
     }

@@ -3,26 +3,30 @@ package io.synap.monitoring.window;
 import java.util.List;
 
 /**
- * The rollup position in a project's records. It is stored atomically with the windows that it describes. Immutable.
+ * The rollup's position in a project's request records, committed atomically with the windows. Immutable.
  *
- * @param commit counts the commits
- * @param epoch of the room of the records
- * @param offset of the next batch in that room
- * @param closedMs windows that end until this time take no further record
- * @param sealedMs windows that end until this time are in the rooms of their levels, and in the next level
- * @param open the other windows. An hour has only its sealed minutes, and a day only its sealed hours
+ * @param commit the commit sequence number
+ * @param epoch the epoch of the request room
+ * @param offset the offset of the next batch to aggregate
+ * @param closedMs windows ending at or before this time accept no more records
+ * @param sealedMs windows ending at or before this time are stored in their resolution's room and merged into the
+ *     next coarser window
+ * @param open the unsealed windows; an hour contains only its sealed minutes, and a day only its sealed hours
  */
 record RollupCheckpoint(
         long commit, long epoch, long offset, long closedMs, long sealedMs, List<Open> open, Counts counts) {
     static final RollupCheckpoint NONE = new RollupCheckpoint(0, 0, 0, 0, 0, List.of(), new Counts(0, 0, 0, 0));
 
     /**
-     * @param commit the one that has written it
-     * @param offset of its event. That commit does not know it, and stores the negative distance to its progress
+     * A reference to an unsealed window.
+     *
+     * @param commit the commit that last wrote the window
+     * @param offset the offset of the window's event; negative means relative to the checkpoint event, because a
+     *     commit does not know its own offsets
      */
     record Open(RollupInterval span, long commit, long offset) {}
 
-    /** With the real offsets of all windows, if it was read at this one. */
+    /** Returns a copy with relative window offsets resolved against the checkpoint's own offset. */
     RollupCheckpoint withAbsoluteOffsets(long checkpointOffset) {
         List<Open> resolved = open.stream()
                 .map(window -> window.offset < 0 ? new Open(window.span, window.commit, checkpointOffset + window.offset) : window)
@@ -30,7 +34,7 @@ record RollupCheckpoint(
         return new RollupCheckpoint(commit, epoch, offset, closedMs, sealedMs, resolved, counts);
     }
 
-    /** @param lostBatches those that were removed before they were read, or that are damaged */
+    /** @param lostBatches batches that were corrupt or were removed before they were read */
     record Counts(long folded, long late, long future, long lostBatches) {
         Counts plus(Counts more) {
             return new Counts(

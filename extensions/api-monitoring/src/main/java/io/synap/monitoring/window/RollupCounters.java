@@ -4,9 +4,9 @@ import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts this process's commits to the request rollups, for the metrics. Thread-safe. */
+/** The request rollup metrics of this process. Thread-safe. */
 public final class RollupCounters implements ExtensionMetrics {
-    public final LongAdder folded = new LongAdder();
+    public final LongAdder aggregated = new LongAdder();
     public final LongAdder late = new LongAdder();
     public final LongAdder future = new LongAdder();
     public final LongAdder lostBatches = new LongAdder();
@@ -16,16 +16,16 @@ public final class RollupCounters implements ExtensionMetrics {
     public void collect(MetricScrapeSink sink) {
         sink.counter(
                 "monitor_window_records_total",
-                "Records of requests that were read for windows, by result.",
+                "Request records read by the rollup, by result.",
                 points -> {
-                    points.add(folded, "result", "folded");
+                    points.add(aggregated, "result", "folded");
                     points.add(late, "result", "late");
                     points.add(future, "result", "future");
                 });
         sink.counter(
                 "monitor_window_lost_batches_total",
-                "Batches of records that were removed before they were folded.",
+                "Batches of records that were removed before they were aggregated.",
                 lostBatches);
-        sink.counter("monitor_window_errors_total", "Attempts to fold records that have failed.", errors);
+        sink.counter("monitor_window_errors_total", "Failed rollup attempts.", errors);
     }
 }

@@ -6,7 +6,7 @@ record RollupInterval(RollupResolution level, long startMs) {
         return startMs + level.millis;
     }
 
-    /** The window of that level which contains this one. */
+    /** Returns the interval at the coarser resolution that contains this interval. */
     RollupInterval enclosing(RollupResolution coarser) {
         return new RollupInterval(coarser, coarser.floor(startMs));
     }

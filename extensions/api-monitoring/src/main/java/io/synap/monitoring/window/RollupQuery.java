@@ -21,11 +21,14 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** One query over the windows of some projects, with time and heap limits. Confined to one thread, which may wait. */
+/**
+ * One query over the rollup windows of one or more projects, with time and heap limits. Confined to one thread, which
+ * may block.
+ */
 public final class RollupQuery {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Of the sums of all groups. */
+    /** The heap limit for the aggregates of all groups. */
     private static final long HEAP_BYTES_MAX = 16 << 20;
 
     private final LogProjectStore store;
@@ -41,7 +44,7 @@ public final class RollupQuery {
     }
 
     /**
-     * The project that these arguments name, or else those with requests that the caller may read.
+     * Returns the project named in the arguments, or else all readable projects that have request records.
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
@@ -60,7 +63,7 @@ public final class RollupQuery {
                 .toList();
     }
 
-    /** For how long the oldest batch of a project that is not aggregated has waited; 0 if there is none. */
+    /** Returns the age of the project's oldest unaggregated batch, or 0 if there is none. */
     public static long lagMillis(LogProjectStore store, String project) {
         return new RequestRecordStore(store, project)
                 .read(From.offset(new RollupStore(store, project).checkpoint().offset())).stream()
@@ -69,12 +72,12 @@ public final class RollupQuery {
                         .orElse(0);
     }
 
-    /** Whether a limit has left something out. */
+    /** Whether a limit truncated the result. */
     boolean isPartial() {
         return isPartial;
     }
 
-    /** The retention has removed no window of this level from this time on. */
+    /** Returns the time from which all windows of this resolution are still retained. */
     long retainedFromMillis(RollupResolution resolution) {
         return projects.stream()
                 .mapToLong(project -> new RollupStore(store, project).retainedFromMillis(resolution))
@@ -82,7 +85,7 @@ public final class RollupQuery {
                 .orElse(0);
     }
 
-    /** This time, or the start of its hour or its day if the finer windows are no longer kept there. */
+    /** Rounds the time down to its hour or day if retention has removed the finer windows. */
     public long widenToRetained(long fromMillis) {
         return new QueryTimeRange(fromMillis, fromMillis, RollupResolution.MINUTE)
                 .widenToRetained(this, RollupResolution.DAY)
@@ -90,7 +93,7 @@ public final class RollupQuery {
     }
 
     /**
-     * The metrics of each group, from one whole minute to another. Groups beyond the limit count together in
+     * Returns the statistics per group for a minute-aligned range. Groups beyond the heap limit are merged into
      * {@code overflowGroup}.
      */
     public <G> Map<G, RequestStatistics> statistics(
@@ -102,9 +105,9 @@ public final class RollupQuery {
     }
 
     /**
-     * Adds up the series of a range, without their countries.
+     * Aggregates the series of a range by group, without counts per country.
      *
-     * @param overflowGroup gives the group that takes the place of a further one when the heap is used up
+     * @param overflowGroup maps an additional group to its catch-all group once the heap limit is reached
      */
     <G> Map<G, RequestAggregate> aggregateByGroup(
             long fromMillis,
@@ -169,7 +172,7 @@ public final class RollupQuery {
         return window.series().stream().filter(candidate -> filter.test(candidate.endpoint()));
     }
 
-    /** The newest rows that are wanted. The projects share {@code rowsMax} equally. */
+    /** Returns the newest rows that match the filter. The projects share {@code rowsMax} equally. */
     List<EndpointMetricsRow> rows(
             RollupResolution resolution, long fromMillis, long toMillis, Predicate<EndpointMetricsRow> rowFilter, int rowsMax) {
         List<EndpointMetricsRow> rows = new ArrayList<>();

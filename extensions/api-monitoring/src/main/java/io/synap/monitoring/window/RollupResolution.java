@@ -3,7 +3,7 @@ package io.synap.monitoring.window;
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.Locale;
 
-/** The window lengths. A window starts at a multiple of its length since 1970, so days are those of UTC. */
+/** The rollup window lengths. Windows are aligned to the Unix epoch, so days are UTC days. */
 enum RollupResolution {
     MINUTE(60_000),
     HOUR(3_600_000),
@@ -15,7 +15,7 @@ enum RollupResolution {
         this.millis = millis;
     }
 
-    /** The coarsest level of whose windows this length consists. */
+    /** Returns the coarsest resolution that evenly divides this duration. */
     static RollupResolution coarsestDividing(long millis) {
         return millis % DAY.millis == 0 ? DAY : millis % HOUR.millis == 0 ? HOUR : MINUTE;
     }

@@ -3,9 +3,9 @@ package io.synap.monitoring.window;
 import java.time.Duration;
 
 /**
- * The request rollup settings; the server's section {@code monitor.windows} explains them. Immutable.
+ * The request rollup settings, documented in the {@code monitor.windows} configuration section. Immutable.
  *
- * @param grace how long after its start a request may be reported
+ * @param grace the allowed lateness of a record, measured from the start of its request
  */
 public record RollupSettings(
         Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {

@@ -30,24 +30,24 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The rooms with the windows of a project. Its methods wait for the server. Immutable, thread-safe.
+ * Stores the rollup windows of a project. Methods block. Immutable, thread-safe.
  *
- * <p>A compacted room has the open windows and, as its last event, the {@link RollupCheckpoint}. Each level has a room with its sealed
- * windows, whose stream ids are their starts.
+ * <p>A compacted room holds the open windows, with the {@link RollupCheckpoint} as its last event. Each resolution has
+ * a room of sealed windows, whose stream ids are their start times.
  */
 final class RollupStore {
     private static final String CHECKPOINT_TYPE = "progress";
 
-    /** A field of a sealed window: the end of the one before it. */
+    /** The event field of a sealed window that holds the end time of the preceding window. */
     private static final String PREVIOUS_END_FIELD = "after";
 
-    /** A window can have 1 MB. */
+    /** A small page size, because a window can be 1 MB. */
     private static final int PAGE_EVENTS = 4;
 
-    /** A read starts again if a commit has replaced one of its events. */
+    /** A snapshot read is retried if a concurrent commit replaces one of its events. */
     private static final int ATTEMPTS_MAX = 100;
 
-    /** The open windows of one moment. */
+    /** A consistent view of the checkpoint and its open windows. */
     record Snapshot(RollupCheckpoint checkpoint, List<RollupWindow> open) {}
 
     private final LogProjectStore store;
@@ -60,14 +60,14 @@ final class RollupStore {
         this.openRoom = new CompactedTable(store.client(), LogProjectRooms.windows("open", project));
     }
 
-    /** By project, the rooms of the open windows that exist. One call serves all. */
+    /** Returns the existing open-window rooms by project, using a single server call. */
     static Map<String, RoomInfo> openRooms(LogProjectStore store, List<String> projects) {
         String prefix = LogProjectRooms.windows("open", "");
-        Stream<RoomInfo> found = projects.size() == 1
+        Stream<RoomInfo> roomInfos = projects.size() == 1
                 ? new RollupStore(store, projects.getFirst()).openRoom.infoIfExists().stream()
                 : store.client().rooms().blocking().list(prefix);
         Map<String, RoomInfo> roomsByProject = new HashMap<>();
-        found.forEach(room -> roomsByProject.put(room.room().substring(prefix.length()), room));
+        roomInfos.forEach(room -> roomsByProject.put(room.room().substring(prefix.length()), room));
         roomsByProject.keySet().retainAll(Set.copyOf(projects));
         return roomsByProject;
     }
@@ -76,7 +76,7 @@ final class RollupStore {
         return new RoomHandle(store.client(), LogProjectRooms.windows(resolution.text(), project));
     }
 
-    /** The room of the records. */
+    /** Returns the info of the request record room, if it exists. */
     Optional<RoomInfo> requestRoomInfo() {
         return new RoomHandle(store.client(), LogProjectRooms.REQUESTS + project).infoIfExists();
     }
@@ -115,10 +115,10 @@ final class RollupStore {
     }
 
     /**
-     * Appends the changed windows and the progress, all or none. Their stream ids follow from the progress before, so of
-     * two writers that have read the same one, the second fails with EVENT_ID_TOO_SMALL.
+     * Appends the changed windows and the checkpoint atomically. Stream ids derive from the commit number, which fences
+     * writers: of two that read the same checkpoint, the second fails with EVENT_ID_TOO_SMALL.
      *
-     * @param changed in the order of the offsets that {@code next} has for them
+     * @param changed the windows, ordered by their offsets in {@code next}
      */
     void commit(RollupCheckpoint previous, Collection<RollupWindow> changed, RollupCheckpoint next) {
         if (previous.commit() == 0) {
@@ -145,7 +145,7 @@ final class RollupStore {
                 openRoom.removeIfPresent(window.offset());
             }
         }
-        // For those that a crash has left.
+        // Also trim sealed windows left behind by a crash.
         long first = next.open().stream()
                 .mapToLong(RollupCheckpoint.Open::offset)
                 .min()
@@ -153,7 +153,7 @@ final class RollupStore {
         var _ = openRoom.trim(new Trim.BeforeOffset(first));
     }
 
-    /** Stores a window that no longer changes, unless a writer has done that before a crash. */
+    /** Stores a final window. Idempotent, so it can be repeated after a crash. */
     void seal(RollupWindow window, RollupSettings settings) {
         RollupResolution resolution = window.interval().level();
         ensureRoom(resolution, settings);
@@ -175,8 +175,8 @@ final class RollupStore {
     }
 
     /**
-     * Applies the present settings, and removes the windows that have ended too long ago. The room itself only knows when
-     * they were sealed. Returns how many it has removed.
+     * Applies the current retention settings and returns the number of removed windows. Trims by window end time,
+     * because the room's own retention only knows when a window was sealed.
      */
     long applyRetention(RollupResolution resolution, RollupSettings settings) {
         if (room(resolution).infoIfExists().isEmpty()) {
@@ -188,7 +188,7 @@ final class RollupStore {
         return room(resolution).trim(new Trim.BeforeStreamId(startMillis + "-0"));
     }
 
-    /** The retention has removed no window of this level from this time on. */
+    /** Returns the time from which all windows of this resolution are still retained. */
     long retainedFromMillis(RollupResolution resolution) {
         return room(resolution)
                 .infoIfExists()
@@ -200,7 +200,7 @@ final class RollupStore {
                 .orElse(0L);
     }
 
-    /** The windows of a level that start in a range, the newest first. Each has all its requests up to the snapshot. */
+    /** Returns the windows of a resolution that start in the range, newest first, as of the snapshot. */
     Stream<RollupWindow> windows(Snapshot snapshot, RollupResolution resolution, long fromMillis, long toMillis) {
         NavigableMap<Long, RollupWindow> open = new TreeMap<>();
         for (RollupWindow window : snapshot.open()) {
@@ -211,7 +211,7 @@ final class RollupStore {
                 window.series().forEach(open.computeIfAbsent(interval.startMs(), _ -> new RollupWindow(project, interval))::add);
             }
         }
-        // What was sealed after the snapshot is among its open windows.
+        // Skip windows sealed after the snapshot, which already contains them as open windows.
         long end = Math.min(toMillis, resolution.floor(snapshot.checkpoint().sealedMs()));
         return Stream.concat(
                 open.descendingMap().values().stream(),

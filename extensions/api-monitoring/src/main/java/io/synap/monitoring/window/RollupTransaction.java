@@ -21,27 +21,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One commit to the windows of a project: it seals the windows that the commit before has closed, and aggregates some
- * batches. Nothing stays on the heap between two steps. Confined to one thread, and used once.
+ * One commit to a project's rollup: seals the windows that the previous commit closed, and aggregates the next batches.
+ * No state stays on the heap between transactions. Confined to one thread and used once.
  *
- * <p>A window is closed by one commit and sealed by the next. So a step that is repeated after a crash seals the same
- * content.
+ * <p>Closing and sealing happen in separate commits, so a retry after a crash seals identical content.
  */
 final class RollupTransaction {
-    /** The clock of a service may be so far ahead. */
+    /** How far a sender's clock may run ahead of the server's. */
     static final long CLOCK_SKEW_MILLIS_MAX = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RollupTransaction.class);
 
-    /** Then other projects have their turn. */
+    /** Limits the input per transaction, so that other projects are not starved. */
     private static final int BATCH_BYTES_MAX = 16 << 20;
 
     private static final int BATCHES_MAX = 4096;
 
-    /** The heap for what was aggregated; one batch can exceed it. */
+    /** The soft heap limit for aggregates, checked between batches. */
     private static final int HEAP_BYTES_MAX = 8 << 20;
 
-    /** With its overflow it must fit into an event. */
+    /** A window, including its overflow series, must fit into one event. */
     private static final long WINDOW_BYTES_MAX = 900 << 10;
 
     /** All open minutes must fit into one command. */
@@ -70,9 +69,10 @@ final class RollupTransaction {
     private long sealedWindows;
 
     /**
-     * @param sealedWindows how many windows were sealed
-     * @param hasBacklog whether batches are left
-     * @param dueMillis when the next step has work without a further batch: 0 for at once, Long.MAX_VALUE for never
+     * @param sealedWindows the number of windows sealed
+     * @param hasBacklog whether unaggregated batches remain
+     * @param dueMillis when the next transaction is due even without new input: 0 for immediately, Long.MAX_VALUE
+     *     for never
      */
     record Outcome(long aggregatedRecords, long sealedWindows, boolean hasBacklog, long dueMillis) {
         static final Outcome NONE = new Outcome(0, 0, false, Long.MAX_VALUE);
@@ -104,7 +104,7 @@ final class RollupTransaction {
             applyLimits(window);
         });
         LongSummaryStatistics windowEnds = openIntervals().mapToLong(RollupInterval::endMs).summaryStatistics();
-        // Not beyond the last window, so that a clock that is wrong for a moment closes little.
+        // Cap at the end of the last open window, to limit the effect of a temporary clock jump.
         long closedMillis = Math.max(
                 previous.closedMs(),
                 Math.min(
@@ -158,7 +158,10 @@ final class RollupTransaction {
         }
     }
 
-    /** Returns when the first batch that it has left was received. */
+    /**
+     * Aggregates batches up to the limits. Returns the ingestion time of the first remaining batch, or empty if there
+     * is no backlog.
+     */
     private OptionalLong aggregateBatches(RoomInfo input) {
         if (input.epoch() != epoch) {
             epoch = input.epoch();
@@ -173,10 +176,10 @@ final class RollupTransaction {
                 skipTo(input.nextOffset());
             }
             for (RoomEvent<byte[]> event : page) {
-                // Stream ids stand still after the clock was set back.
+                // Stream ids can be in the future after the clock was set back.
                 long received = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
                 firstMillis = Math.min(firstMillis, received);
-                // The batches of one minute bound the number of open windows.
+                // Reading at most one minute of input bounds the number of open windows.
                 if (received - firstMillis > RollupResolution.MINUTE.millis
                         || ++batches > BATCHES_MAX
                         || bytes > BATCH_BYTES_MAX
@@ -198,7 +201,7 @@ final class RollupTransaction {
         offset = next;
     }
 
-    /** The receipt decides what is late, so a backlog does not make records late. */
+    /** Lateness is measured against ingestion time, so a processing backlog does not make records late. */
     private void aggregateBatch(RoomEvent<byte[]> event, long receivedMillis) {
         long earliest = Math.max(previous.closedMs(), receivedMillis - graceMillis);
         try {
@@ -240,7 +243,7 @@ final class RollupTransaction {
                 previous,
                 changed.values(),
                 new RollupCheckpoint(commitNumber(), epoch, offset, closedMillis, previous.closedMs(), open, counts));
-        counters.folded.add(aggregatedRecords);
+        counters.aggregated.add(aggregatedRecords);
         counters.late.add(lateRecords);
         counters.future.add(futureRecords);
         counters.lostBatches.add(lostBatches);

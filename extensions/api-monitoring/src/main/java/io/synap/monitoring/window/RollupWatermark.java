@@ -4,18 +4,18 @@ import java.time.Clock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The watermark up to which windows may be closed. A closed window takes no record, so a clock that is a day ahead for
- * a moment would make all records late until midnight. This time therefore follows a step forward only when that has
- * lasted. Thread-safe.
+ * The watermark up to which windows may be closed. It follows a forward clock jump only after the jump has persisted.
+ * Closed windows reject records, so a clock that is briefly a day ahead would otherwise make all records late until
+ * midnight. Thread-safe.
  */
 final class RollupWatermark {
     private static final long JUMP_MILLIS_MIN = TimeUnit.MINUTES.toMillis(1);
     private static final long JUMP_CONFIRMATION_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private final Clock clock;
-    /** The clock's offset from the elapsed time at the last sync. */
+    /** The wall clock minus the monotonic clock at the last sync. */
     private long clockOffsetMillis;
-    /** The elapsed time at that moment. */
+    /** The monotonic time of the last sync. */
     private long lastSyncMillis;
 
     RollupWatermark(Clock clock) {
@@ -27,7 +27,7 @@ final class RollupWatermark {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    /** Takes the clock as it is, and returns its time. */
+    /** Accepts the wall clock unconditionally and returns its time. */
     synchronized long syncToClock() {
         long now = clock.millis();
         lastSyncMillis = monotonicMillis();
@@ -35,7 +35,7 @@ final class RollupWatermark {
         return now;
     }
 
-    /** Must be called regularly, so that it knows when a step has happened. */
+    /** Returns the watermark. Must be called regularly, so that the age of a clock jump is known. */
     synchronized long millis() {
         long elapsed = monotonicMillis();
         long expected = elapsed + clockOffsetMillis;

@@ -11,20 +11,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The series of one project in one span of time. They stay encoded until they are needed, so the heap of a window is about
- * its stored size. Confined to one thread.
+ * The endpoint series of one project in one time interval. Series are decoded lazily, so a window's heap size is close
+ * to its stored size. Confined to one thread.
  */
 final class RollupWindow {
     private static final int VERSION = 1;
 
-    /** About the bytes of a series beside its texts and its totals. */
+    /** The estimated encoded size of a series, excluding its strings and totals. */
     private static final int SERIES_OVERHEAD_BYTES = 24;
 
     /**
-     * @param commit the number of the commit that has changed it last
-     * @param totals as {@link RequestAggregate#encode} returns them
+     * @param commit the number of the commit that last changed the series
+     * @param totals the output of {@link RequestAggregate#encode}
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     record Series(EndpointKey endpoint, long count, long commit, byte[] totals) {
         Series(EndpointKey endpoint, long commit, RequestAggregate aggregate) {
             this(endpoint, aggregate.count(), commit, aggregate.encode());
@@ -96,8 +96,8 @@ final class RollupWindow {
     }
 
     /**
-     * Keeps the endpoints with the most requests, and adds the rest to the overflow. So a scan of random paths does not
-     * take the places of the real endpoints, also if it comes first.
+     * Keeps the busiest endpoints and merges the rest into the overflow series, so that a scanner requesting random
+     * paths cannot displace real endpoints.
      */
     void limit(int endpointsMax, long bytesMax, long commit) {
         List<Series> byCount = series.values().stream()

@@ -46,7 +46,7 @@ class GeoLocatorTest {
     }
 
     @Test
-    void platformComesBeforeHeaderAndHeaderBeforeAddress() throws IOException {
+    void precedenceIsCdnHeaderThenCustomHeaderThenIpLookup() throws IOException {
         assertThat(locate(Map.of())).isEqualTo(GeoLocation.NONE);
         write(CITY);
         assertThat(locate(Map.of("cf-ipcountry", "DE", "x-country", "fr")))
@@ -58,7 +58,7 @@ class GeoLocatorTest {
     }
 
     @Test
-    void eachPlatformHasItsForm() {
+    void parsesGeoHeadersOfEachHostingPlatform() {
         String netlify = """
             {"city":"São Paulo","country":{"code":"BR"},"subdivision":{"code":"SP"},"latitude":-23.5,"longitude":-46.6}\
             """;
@@ -119,7 +119,7 @@ class GeoLocatorTest {
     }
 
     @Test
-    void replacedFileIsReadAndDamagedOneIsNot() throws IOException {
+    void refreshLoadsReplacedDatabaseAndIgnoresCorruptFile() throws IOException {
         write(CITY);
         GeoLocator geography = geography();
         assertThat(List.of("::ffff:10.0.0.1", "10.0.0.1:4711", "[::ffff:10.0.0.1]:4711"))
@@ -138,7 +138,9 @@ class GeoLocatorTest {
         assertThat(geography.locate("10.0.0.2")).isEqualTo(country("NO", GeoLocation.Source.IP));
     }
 
-    /** A database of IPv4 with one node, in which the lower half of all addresses has this entry. */
+    /**
+     * Writes an IPv4 MaxMind database with one tree node that maps the lower half of the address space to this entry.
+     */
     private void write(Map<String, Object> entry) throws IOException {
         ByteBuffer out = ByteBuffer.allocate(1024);
         out.put(new byte[] {0, 0, 17, 0, 0, 1}).put(new byte[16]);
@@ -168,7 +170,10 @@ class GeoLocatorTest {
         Files.write(file(), Arrays.copyOf(out.array(), out.position()));
     }
 
-    /** The first byte has the type and the size; a type above 7 follows it. */
+    /**
+     * Encodes a value in MaxMind DB format. The control byte holds the type and size; a type above 7 goes into the next
+     * byte.
+     */
     private static void put(Object value, ByteBuffer out) {
         switch (value) {
             case String text ->

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** No secret of a capture is stored, and all else stays as it was. */
+/** Tests that secrets are removed from captured HTTP traffic and that all other content is unchanged. */
 class HttpRedactorTest {
     private static final String SECRET = "Zq81xWv7";
     private static final int LIMIT = 4096;
@@ -61,7 +61,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void headersQueryAndPathAreRedactedAndNamed() {
+    void redactsHeadersQueryAndPathAndListsRedactedLocations() {
         Map<String, String> headers = Map.of(
                 "authorization", "Bearer a" + SECRET,
                 "cookie", "lang=en; sid=0123456789" + SECRET,
@@ -113,7 +113,7 @@ class HttpRedactorTest {
                 "--b\r\nContent-Disposition: form-data; name='password'\r\n\r\nx $\r\n--b--\r\n",
                 "a line\r\npassword: $\r\n"
             })
-    void noCutLeavesAPartOfASecret(String form) {
+    void truncatedBodyNeverLeaksAPartialSecret(String form) {
         byte[] whole = form.replace('\'', '"').replace("$", SECRET).getBytes(UTF_8);
         for (int length = 0; length <= whole.length; length++) {
             assertThat(stored("", Arrays.copyOf(whole, length), length < whole.length)
@@ -140,7 +140,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void multipartKeepsItsHarmlessParts() {
+    void multipartBodyKeepsTextPartsWithoutSecrets() {
         String part = "--b\r\nContent-Disposition: form-data; name=\"%s\"\r\n%s\r\n%s\r\n";
         String body = part.formatted("note", "", "one\r\ntwo")
                 + part.formatted("token", "", "%s")
@@ -173,7 +173,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void aLongBodyIsCutAfterItsRedaction() throws IOException {
+    void longBodyIsTruncatedAfterRedaction() throws IOException {
         String text = "é".repeat(LIMIT / 2 - 4) + " ghp_" + SECRET.repeat(4) + " x".repeat(500_000);
 
         JsonNode request = stored("", gzip(text.getBytes(UTF_8)), false).get("request");
@@ -183,7 +183,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void thePlacesAreBounded() {
+    void listOfRedactedLocationsIsBounded() {
         String many = "[" + "{\"pw\":\"a\"},".repeat(300) + "0]";
 
         assertThat(places(stored("", many.getBytes(UTF_8), false))).hasSize(102).endsWith("/body", "/response_body");

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** The guards of a replay, with a resolver and a client of the test's own. Nothing is sent. */
+/** Tests the safety checks of request replay with a fake resolver and HTTP client. No request is sent. */
 class RequestReplayerTest {
     private static final RedactionSettings SECRETS = new RedactionSettings(false, Map.of());
     private static final ExtensionRequest.Caller CALLER = new ExtensionRequest.Caller() {
@@ -120,7 +120,7 @@ class RequestReplayerTest {
     }
 
     @Test
-    void noSpellingGetsAroundABlockedPath() {
+    void blockedPathCannotBeBypassedByEncodingCaseOrTraversal() {
         String paths =
                 "/admin /ADMIN/users //admin /./admin/ /%61dmin /%2561dmin /%25252525252525252561dmin /a/../admin"
                         + " /a/%2e%2E/admin /a/..;x/admin /a%2f..%2fadmin /a\\..\\admin /\\admin /admin;x=1/a"
@@ -138,7 +138,7 @@ class RequestReplayerTest {
     }
 
     @Test
-    void aPathStaysOnItsHostAndKeepsItsEncoding() {
+    void replayedPathCannotChangeHostAndKeepsPercentEncoding() {
         for (String path : List.of("//other.example/a", "/administrator", "/a%2Fb/é c/100%", "/users/7/8/password")) {
             replay("https://STAGING.example/base/", path);
         }
@@ -152,7 +152,7 @@ class RequestReplayerTest {
     }
 
     @Test
-    void onlyAllowedHostsWithOrdinaryAddressesAreCalled() {
+    void rejectsUnlistedHostsInvalidUrlsAndLoopbackOrLinkLocalAddresses() {
         assertFails("http://other.example", "/", ErrorCode.REPLAY_REFUSED);
         for (String base :
                 List.of("", "ftp://staging.example", "http://a@staging.example", "http://staging.example/?a")) {
@@ -166,7 +166,7 @@ class RequestReplayerTest {
     }
 
     @Test
-    void aSilentTargetHoldsItsSlotUntilTheTimeout() {
+    void unresponsiveTargetHoldsConcurrencySlotUntilTimeout() {
         CompletableFuture<?> connection = new CompletableFuture<>();
         target = _ -> {
             assertFails("http://staging.example", "/", ErrorCode.TOO_MANY_REQUESTS);
@@ -182,7 +182,7 @@ class RequestReplayerTest {
     }
 
     @Test
-    void anEndlessResponseIsCut() {
+    void oversizedResponseIsTruncatedAndConnectionCancelled() {
         CompletableFuture<?> connection = new CompletableFuture<>();
         target = receiver -> {
             receiver.onHeaders(200, Map.of());

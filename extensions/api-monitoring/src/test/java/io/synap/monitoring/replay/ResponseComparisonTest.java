@@ -54,7 +54,7 @@ class ResponseComparisonTest {
     }
 
     @Test
-    void statusAndMediaTypeAreStructure() {
+    void changedStatusOrMediaTypeIsAStructuralDifference() {
         RedactedHttpMessage withCharset =
                 new RedactedHttpMessage(Map.of("content-type", "Application/JSON; charset=utf-8"), "1", false, false);
         RedactedHttpMessage text = new RedactedHttpMessage(Map.of("content-type", "text/plain"), "1", false, false);
@@ -70,7 +70,7 @@ class ResponseComparisonTest {
     }
 
     @Test
-    void cutBodiesAreNotCalledTheSame() {
+    void truncatedBodiesAreNeverReportedAsEqual() {
         RedactedHttpMessage cut = new RedactedHttpMessage(Map.of(), "[1", true, false);
 
         assertThat(compare(cut, 200, cut).toString())
@@ -78,7 +78,7 @@ class ResponseComparisonTest {
     }
 
     @Test
-    void theListsAreBounded() {
+    void differenceListIsCappedAt100AndOmissionsAreCounted() {
         JsonNode result = compare(message("[" + "1,".repeat(250) + "0]"), 200, message("[" + "2,".repeat(250) + "0]"));
 
         assertThat(result.get("changed")).hasSize(100);

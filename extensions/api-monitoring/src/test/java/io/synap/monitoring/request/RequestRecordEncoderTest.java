@@ -29,7 +29,7 @@ class RequestRecordEncoderTest {
     }
 
     @Test
-    void randomRecordsComeBack() {
+    void randomRecordsRoundTripInRowAndColumnFormats() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         Supplier<String> text = () -> TEXTS.get(random.nextInt(TEXTS.size()));
@@ -79,7 +79,7 @@ class RequestRecordEncoderTest {
     }
 
     @Test
-    void aSingleRequestStaysInRows() {
+    void singleRecordBatchKeepsRowFormat() {
         RequestRecordEncoder batch = new RequestRecordEncoder();
         batch.add(HttpRequestRecord.of(1, "GET", "/a", 200, 5));
 
@@ -88,7 +88,7 @@ class RequestRecordEncoderTest {
     }
 
     @Test
-    void prefixesThatExpandWithoutBoundAreRefused() {
+    void decoderRejectsPrefixCompressionBomb() {
         List<ColumnWriter> columns = Stream.generate(() -> new ColumnWriter(16))
                 .limit(RequestRecordEncoder.COLUMNS)
                 .toList();

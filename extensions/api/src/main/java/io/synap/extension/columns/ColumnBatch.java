@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The data of an event in columns; docs/internals/data-format.md has the format. Columns with similar content form a group, which is
- * one zstd frame. A reader decompresses only the groups that it asks for. Immutable.
+ * A columnar event payload; see docs/internals/data-format.md. Columns with similar content form a group, which is
+ * compressed as one zstd frame. Readers decompress only the groups they need. Immutable.
  */
 public final class ColumnBatch {
-    /** Of all columns before compression. This bounds the heap that a hostile batch can take. */
+    /** The maximum uncompressed size of all columns. It bounds the heap that a malicious batch can consume. */
     public static final int PLAIN_BYTES_MAX = 2 << 20;
 
-    /** A batch of requests in rows starts with 1, and an LZ4 frame with 4. */
+    /** The first byte. It distinguishes this format from row-format request batches (1) and LZ4 frames (4). */
     private static final byte VERSION = 2;
 
     private static final int GROUPS_MAX = 16;
     private static final int GROUP_COLUMNS_MAX = 256;
 
-    /** A frame's overhead exceeds what it saves below this size. */
+    /** Smaller groups are stored uncompressed, because the frame overhead would exceed the savings. */
     private static final int COMPRESSED_BYTES_MIN = 48;
 
     private record Group(List<Integer> lengths, int plainLength, int start, int storedLength) {}
@@ -26,7 +26,7 @@ public final class ColumnBatch {
     private final byte[] data;
     private final List<Group> groups = new ArrayList<>();
 
-    /** @throws IllegalArgumentException if it is damaged */
+    /** @throws IllegalArgumentException if the data is corrupt */
     public ColumnBatch(byte[] data) {
         this.data = data;
         ColumnReader header = new ColumnReader(data, 0, data.length);
@@ -49,7 +49,7 @@ public final class ColumnBatch {
         return data.length > 0 && data[0] == VERSION;
     }
 
-    /** Empty if the columns exceed {@link #PLAIN_BYTES_MAX}. A group has at most 256 columns. */
+    /** Encodes groups of at most 256 columns each. Returns empty if they exceed {@link #PLAIN_BYTES_MAX} in total. */
     public static Optional<byte[]> encode(List<List<ColumnWriter>> groups) {
         long total = groups.stream()
                 .flatMap(List::stream)
@@ -79,7 +79,8 @@ public final class ColumnBatch {
     /**
      * Decompresses a group.
      *
-     * @throws IllegalArgumentException if it is missing or damaged, or has fewer columns than these
+     * @throws IllegalArgumentException if the group is missing, corrupt, or has fewer than {@code columnsMin}
+     *     columns
      */
     public List<ColumnReader> columns(int groupIndex, int columnsMin) {
         ColumnReader.require(groupIndex < groups.size());

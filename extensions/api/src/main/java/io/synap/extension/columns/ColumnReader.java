@@ -3,8 +3,8 @@ package io.synap.extension.columns;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads what a {@link ColumnWriter} has written. Every method throws IllegalArgumentException instead of reading beyond the column.
- * Confined to one thread.
+ * Reads a column written by {@link ColumnWriter}. Reading past its end throws IllegalArgumentException. Confined to one
+ * thread.
  */
 public final class ColumnReader {
     static final String DAMAGED = "a batch is damaged";
@@ -30,7 +30,7 @@ public final class ColumnReader {
         return position < end;
     }
 
-    /** From 0 to 255. */
+    /** Reads an unsigned byte. */
     public int nextByte() {
         require(position < end);
         return bytes[position++] & 0xff;
@@ -47,7 +47,7 @@ public final class ColumnReader {
         }
     }
 
-    /** A number from 0 to below the limit. */
+    /** Reads a varint and verifies that it is in [0, limit). */
     public int readVarintBelow(int limit) {
         long number = readVarint();
         require(number >= 0 && number < limit);
@@ -64,7 +64,7 @@ public final class ColumnReader {
         return start == position ? "" : new String(bytes, start, position - start, StandardCharsets.UTF_8);
     }
 
-    /** Skips bytes that follow their length, and returns the position of the first. */
+    /** Skips a length-prefixed byte string and returns the position of its first byte. */
     public int skipText() {
         int length = readVarintBelow(Integer.MAX_VALUE);
         require(length <= end - position);
@@ -72,7 +72,10 @@ public final class ColumnReader {
         return position - length;
     }
 
-    /** Copies the bytes before the next one that is at least the limit. It skips that one, and returns it. */
+    /**
+     * Copies bytes up to the next delimiter, which is any byte of at least {@code limit}. Consumes and returns the
+     * delimiter.
+     */
     public int copyBelow(int limit, ColumnWriter target) {
         int start = position;
         int delimiter = skipBelow(limit);
@@ -80,7 +83,7 @@ public final class ColumnReader {
         return delimiter;
     }
 
-    /** As {@link #copyBelow}, without a copy. */
+    /** Like {@link #copyBelow}, but discards the bytes. */
     public int skipBelow(int limit) {
         int next = position;
         while (next < end && (bytes[next] & 0xff) < limit) {

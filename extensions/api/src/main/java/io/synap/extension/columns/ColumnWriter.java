@@ -27,7 +27,7 @@ public final class ColumnWriter {
         length += to - from;
     }
 
-    /** An unsigned varint, as in protobuf. */
+    /** Writes an unsigned varint in protobuf encoding. */
     public void writeVarint(long number) {
         reserve(10);
         long rest = number;
@@ -37,17 +37,17 @@ public final class ColumnWriter {
         bytes[length++] = (byte) rest;
     }
 
-    /** A zigzag varint. */
+    /** Writes a signed number as a zigzag varint. */
     public void writeZigZag(long number) {
         writeVarint((number << 1) ^ (number >> 63));
     }
 
-    /** UTF-8 after its length. */
+    /** Writes a length-prefixed UTF-8 string. */
     public void writeString(String text) {
         writeString(text, 0);
     }
 
-    /** The same from an index on. For ASCII it allocates nothing. */
+    /** Writes the suffix starting at {@code from} as length-prefixed UTF-8. Does not allocate for ASCII. */
     public void writeString(String text, int from) {
         int start = length;
         writeVarint((long) text.length() - from);
@@ -78,7 +78,7 @@ public final class ColumnWriter {
         return Arrays.copyOf(bytes, length);
     }
 
-    /** Decodes a range of what was appended as UTF-8. */
+    /** Decodes a range of the written bytes as UTF-8. */
     public String toText(int from, int to) {
         return new String(bytes, from, to - from, StandardCharsets.UTF_8);
     }

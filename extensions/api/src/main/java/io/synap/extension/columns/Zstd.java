@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.stream.Stream;
 
-/** Zstandard frames, with the native library. Where that cannot be loaded, as from a noexec folder, it uses Java. Stateless. */
+/**
+ * Zstandard compression. Falls back to pure Java if the native library cannot be loaded, for example from a noexec
+ * mount. Stateless.
+ */
 final class Zstd {
     private static final String FOLDER_PROPERTY = "aircompressor.tmpdir";
 
@@ -24,7 +27,10 @@ final class Zstd {
 
     private Zstd() {}
 
-    /** The library would delete its unpacked file at the exit, but the server ends with a halt. */
+    /**
+     * Loads the library and deletes the extracted file immediately, because the server halts without running
+     * delete-on-exit hooks.
+     */
     private static void loadNativeLibrary() throws IOException {
         if (System.getProperty(FOLDER_PROPERTY) != null) {
             return;
@@ -47,7 +53,7 @@ final class Zstd {
         return Arrays.copyOf(frame, compressor.compress(plain, 0, length, frame, 0, frame.length));
     }
 
-    /** @throws IllegalArgumentException unless it is a frame with so many bytes */
+    /** @throws IllegalArgumentException if the frame is corrupt or does not decompress to {@code plainLength} bytes */
     static byte[] decompress(byte[] data, int start, int length, int plainLength) {
         byte[] plain = new byte[plainLength];
         int written;

@@ -2,21 +2,20 @@ package io.synap.extension.command;
 
 import java.util.Map;
 
-/** Reports the end of long operations to the rooms of users and requests, also for a request to an earlier leader. Thread-safe. */
+/**
+ * Publishes the completion of long-running operations to user and request rooms, even if a previous leader accepted the
+ * request. Thread-safe.
+ */
 public interface CompletionNotifier {
-    /**
-     * Whom to report to. It can be stored.
-     *
-     * @param requestId empty if it is not known, as is {@code userId}
-     */
+    /** The request and user to notify. Can be persisted. @param requestId empty if unknown, like {@code userId} */
     record Recipient(String requestId, String userId, boolean hasRequestRoom) {
         public static final Recipient NOBODY = new Recipient("", "", false);
     }
 
     /**
-     * As {@link ExtensionRequest.Caller#completed}.
+     * Like {@link ExtensionRequest.Caller#completed}, for a stored recipient.
      *
-     * @param subject the id of the project, or for the type {@code job} that of the job
+     * @param subject the project id, or the job id if the type is {@code job}
      */
     void completed(Recipient recipient, String subject, String type, boolean succeeded, Map<String, Object> data);
 }

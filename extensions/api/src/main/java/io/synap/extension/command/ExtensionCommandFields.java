@@ -9,7 +9,7 @@ import io.synap.protocol.command.Spelling.Format;
 
 /** The fields that the commands of all extensions have in common. Immutable. */
 public final class ExtensionCommandFields {
-    // The rows before the offset are kept on the heap.
+    // The offset is bounded, because the skipped rows are held on the heap.
     public static final Field OFFSET =
             integer("offset", "The number of items to skip.").range(0, 10_000).superseded();
     public static final Field PROJECT = string("project", "The id of the project.");

@@ -12,46 +12,49 @@ import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 
-/** Builds the descriptors of the commands of extensions. Stateless. */
+/** Builds command descriptors for extensions. Stateless. */
 public final class ExtensionDescriptorFactory {
-    /** The start of the paths that are about one project. */
+    /** The path prefix of project-scoped routes. */
     public static final String PROJECT_PATH = "/api/v1/projects/{project}";
 
-    /** Among the arguments, it admits {@code field__operator} and {@code attributes.NAME}. */
+    /** Makes a command accept {@code field__operator} and {@code attributes.NAME} arguments. */
     public static final FieldSchema FILTER_OPERATORS = FieldSchema.NONE.withFilters();
 
-    /** Among the arguments, it admits every other name, as the clients of other protocols need. */
+    /** Makes a command accept undeclared arguments, which clients of third-party protocols send. */
     public static final FieldSchema ANY_PARAMETERS = FieldSchema.NONE.allowingUndeclared();
 
     private ExtensionDescriptorFactory() {}
 
-    /** The server checks the permission on the argument {@code project} if it is given. The handler checks all other projects. */
+    /**
+     * Creates a command group. The server authorizes the {@code project} argument if present; handlers must authorize
+     * any other project.
+     */
     public static CommandGroup newGroup() {
         return new CommandGroup(CommandFamily.LOGS).withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
     }
 
-    /** A view for commands that always name their project. */
+    /** Returns a view of the group whose commands require a {@code project} argument. */
     public static CommandGroup onProject(CommandGroup group) {
         return group.of(ResourceKind.PROJECT, ExtensionCommandFields.PROJECT)
                 .withDefaults(command -> command.takes(ExtensionCommandFields.PROJECT));
     }
 
-    /** A group whose commands all name their project. */
+    /** Creates a group whose commands require a {@code project} argument. */
     public static CommandGroup newProjectGroup() {
         return onProject(newGroup());
     }
 
-    /** A group whose commands need their permission on queues. The handler checks the name. */
+    /** Creates a group in the queue permission domain. Handlers must authorize the specific queue. */
     public static CommandGroup newQueueGroup() {
         return newGroup().withDefaults(command -> command.inDomain(PermissionDomain.QUEUE));
     }
 
-    /** A view for commands on the server as a whole, which are READONLY or WRITE. */
+    /** Returns a view of the group for server-wide admin commands. {@code access} is READONLY or WRITE. */
     public static CommandGroup onServer(CommandGroup group, RedisCommandFlag access) {
         return group.withDefaults(command -> command.inDomain(PermissionDomain.ADMIN).flagged(access));
     }
 
-    /** Adds a route at its own path and at further ones, each also below {@link #PROJECT_PATH}. */
+    /** Adds a route and its alias paths, each at the top level and under {@link #PROJECT_PATH}. */
     public static CommandSpec inBothScopes(CommandSpec command, CommandRoute route, String... furtherPaths) {
         CommandSpec routed = command.at(route).at(route.at(PROJECT_PATH + route.template()));
         for (String path : furtherPaths) {
@@ -60,12 +63,12 @@ public final class ExtensionDescriptorFactory {
         return routed;
     }
 
-    /** Optional query parameters that compare these fields, written as text. */
+    /** Declares an optional, untyped filter parameter for each field. */
     public static FieldSchema filters(FieldSchemaPart... fields) {
         return FieldSchema.optional(fields).map(field -> field.as(JsonType.ANY));
     }
 
-    /** A route to which a shipper posts, in its own protocol. */
+    /** Creates a POST route that accepts a log shipper's native protocol. */
     public static CommandRoute shipperRoute(String path) {
         return CommandRoute.post(path)
                 .body(CommandRoute.Body.BYTES)

@@ -9,38 +9,39 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
-/** The reply to a {@link ExtensionRequest}. */
+/** The reply to an {@link ExtensionRequest}. */
 public sealed interface ExtensionReply {
-    /** @param status 0 for that of the command */
+    /** A JSON reply. @param status the HTTP status, or 0 for the command's default */
     record Value(int status, JsonNode json) implements ExtensionReply {
-        /** The metadata of a list, to which the handler may add. */
+        /** Returns the mutable {@code metadata} object of a list reply. */
         public ObjectNode metadata() {
             return json.withObjectProperty("metadata");
         }
     }
 
     /**
-     * An answer in the form of another protocol, for commands that only have routes.
+     * A raw reply in a third-party protocol, for HTTP-only commands.
      *
-     * @param headers with the Content-Type, if there is a body
+     * @param headers must include Content-Type if there is a body
      */
     record Bytes(int status, Map<String, String> headers, ByteBuffer body) implements ExtensionReply {}
 
     /**
-     * An answer of any length, for a command that {@link CommandTrait#STREAMS} and a request that {@link ExtensionRequest#isRouted}.
-     * The writer runs on the thread of the handler, but not for HEAD, so it must open what it reads itself.
+     * A streamed reply. Requires {@link CommandTrait#STREAMS} and {@link ExtensionRequest#isRouted}. The writer runs on
+     * the handler's thread and is skipped for HEAD, so it must open its own resources.
      *
-     * @param headers with the Content-Type
+     * @param headers must include Content-Type
      */
     record Stream(int status, Map<String, String> headers, Writer writer) implements ExtensionReply {}
 
     /** Writes the body of a {@link Stream}. */
     interface Writer {
         /**
-         * An exception becomes an error answer if nothing was sent yet. Later it breaks the response, which the client notices.
+         * Writes the body. An exception becomes an error response if nothing was sent yet; otherwise it visibly aborts
+         * the response.
          *
-         * @param out sends when it has 64 KB and at {@code flush}, and waits for a slow client. It throws an IOException if the
-         *     client has left or stalls. The server ends the response, so {@code close} does nothing
+         * @param out sends every 64 KB and on {@code flush}, and blocks for a slow client. Throws IOException if
+         *     the client disconnects or stalls. {@code close} is a no-op, because the server ends the response
          */
         void write(OutputStream out) throws IOException;
     }

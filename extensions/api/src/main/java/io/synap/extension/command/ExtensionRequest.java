@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A call of a {@link CommandSpec}. The server has refused arguments that the command does not take. Confined to one thread.
+ * An invocation of a {@link CommandSpec}. The server has already rejected undeclared arguments. Confined to one thread.
  *
- * @param arguments from the path, the query and the body; those of a path or a query are strings
- * @param headers of an HTTP request, with names in lower case
- * @param body as it was sent, possibly compressed; empty for a JSON body. For
- *     a body of the kind BYTES, {@code readAllBytes} makes no copy
+ * @param arguments merged from the path, query and body; path and query values are strings
+ * @param headers the HTTP headers by lower-case name
+ * @param body the raw, possibly compressed body; empty for a JSON body. For a BYTES body, {@code readAllBytes} does
+ *     not copy
  */
 public record ExtensionRequest(
         ObjectNode arguments, Map<String, String> headers, InputStream body, Caller caller, Heap heap) {
@@ -38,17 +38,23 @@ public record ExtensionRequest(
             return false;
         }
 
-        /** @throws SynapException NO_PERMISSION, unless it may read this room of streams */
+        /** @throws SynapException NO_PERMISSION unless the caller may read this room */
         default void requireRoom(String room) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        /** @throws SynapException NO_PERMISSION, also for a room that belongs to the server */
+        /**
+         * @throws SynapException NO_PERMISSION if the caller lacks the permission or the room is reserved by the
+         *     server
+         */
         default void requireTargetRoom(Permission permission, String room) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        /** @throws SynapException NO_PERMISSION, unless it may send the snapshots of this project to other hosts */
+        /**
+         * @throws SynapException NO_PERMISSION unless the caller may replay this project's snapshots against other
+         *     hosts
+         */
         default void requireReplay(String project) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
@@ -62,36 +68,39 @@ public record ExtensionRequest(
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        /** @throws SynapException NO_PERMISSION, unless it may administer the server */
+        /** @throws SynapException NO_PERMISSION unless the caller is a server administrator */
         default void requireAdministrator() {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        /** @throws SynapException NO_PERMISSION, unless it may read the metrics of the server */
+        /** @throws SynapException NO_PERMISSION unless the caller may read server metrics */
         default void requireMetrics() {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        /** The name of its user; empty if it has none. */
+        /** Returns the user name, or an empty string if the caller has no user. */
         default String user() {
             return "";
         }
 
-        /** Its IP address; empty if it is in the server's process. */
+        /** Returns the IP address, or an empty string for an in-process caller. */
         default String address() {
             return "";
         }
 
-        /** Whether nobody waits for the answer any more. Only a command that is public or {@link CommandSpec#waits} learns that. */
+        /**
+         * Whether the client has disconnected. Tracked only for public commands and those that
+         * {@link CommandSpec#waits} applies to.
+         */
         default boolean isDisconnected() {
             return false;
         }
 
         /**
-         * Adds an event with its user and address to the audit log.
+         * Appends an audit log event with the caller's user and address.
          *
          * @param type such as {@code share.created}
-         * @param details never secrets
+         * @param details must not contain secrets
          */
         default void audit(String type, Map<String, String> details) {}
 
@@ -100,32 +109,32 @@ public record ExtensionRequest(
         }
 
         /**
-         * Reports the end of a long operation to the rooms of the user and the request.
+         * Publishes the completion of a long-running operation to the user's and the request's rooms.
          *
          * @param type such as {@code upload}
          */
         void completed(String type, boolean succeeded, Map<String, Object> data);
     }
 
-    /** The heap that the server has for the requests of all its commands. Thread-safe. */
+    /** The heap budget shared by all requests to the server. Thread-safe. */
     public interface Heap {
-        /** False if there is not enough. */
+        /** Reserves bytes, or returns false if the budget is insufficient. */
         boolean tryReserve(long bytes);
 
         void refund(long bytes);
     }
 
-    /** The name under which {@link #headers} has the method of a request to a route, as in HTTP/2. */
+    /** The HTTP/2-style pseudo-header in {@link #headers} that holds the HTTP method. */
     public static final String METHOD = ":method";
 
-    /** The same for the scheme and the host that the client has asked for, such as {@code https://example.com}. */
+    /** The pseudo-header that holds the requested scheme and host, such as {@code https://example.com}. */
     public static final String ORIGIN = ":origin";
 
     public static SynapException invalid(String message) {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
-    /** The same request with other arguments. */
+    /** Returns a copy with the arguments replaced. */
     public ExtensionRequest withArguments(ObjectNode newArguments) {
         return new ExtensionRequest(newArguments, headers, body, caller, heap);
     }
@@ -134,27 +143,30 @@ public record ExtensionRequest(
         return text(PROJECT);
     }
 
-    /** The project in the arguments, or else in the header of Loki's clients; empty if the request names none. */
+    /** Returns the {@code project} argument, else Loki's {@code X-Scope-OrgID} header, else an empty string. */
     public String namedProject() {
         return text(PROJECT, header("x-scope-orgid"));
     }
 
-    /** Empty if the request does not have it. */
+    /** Returns the header value, or an empty string if it is absent. */
     public String header(String name) {
         return headers.getOrDefault(name, "");
     }
 
-    /** Such as GET or HEAD; empty for a call by name. */
+    /** Returns the HTTP method, or an empty string if the command was invoked by name. */
     public String method() {
         return header(METHOD);
     }
 
-    /** Whether it came to a route, so that the answer can be other than JSON. */
+    /** Whether the request arrived through an HTTP route, which allows non-JSON replies. */
     public boolean isRouted() {
         return !method().isEmpty();
     }
 
-    /** The address of a path of this server, for people. It is the path alone if neither the settings nor the request tell more. */
+    /**
+     * Returns the public URL of a path on this server, or just the path if neither the settings nor the request provide
+     * an origin.
+     */
     public String link(PublicLinkSettings settings, String path) {
         return (settings.publicUrl().isEmpty() ? header(ORIGIN) : settings.publicUrl()) + path;
     }
@@ -163,7 +175,7 @@ public record ExtensionRequest(
         return arguments.hasNonNull(field.name());
     }
 
-    /** A missing node if the request does not have it. */
+    /** Returns the argument, or a missing node if it is absent. */
     public JsonNode json(Field field) {
         return arguments.path(field.name());
     }
@@ -191,7 +203,7 @@ public record ExtensionRequest(
         return text;
     }
 
-    /** A display name, without surrounding blanks; empty if the request does not have it. */
+    /** Reads a display name and strips surrounding whitespace. Returns an empty string if it is absent. */
     public String name(Field field, int charsMax) {
         String name = text(field, "").strip();
         if (name.length() > charsMax || name.chars().anyMatch(Character::isISOControl)) {
@@ -200,7 +212,7 @@ public record ExtensionRequest(
         return name;
     }
 
-    /** Within the range that the field declares. */
+    /** Reads an integer and validates it against the field's declared range. */
     public long integer(Field field, long defaultValue) {
         return integer(field, defaultValue, field.min(), field.max());
     }
@@ -222,7 +234,7 @@ public record ExtensionRequest(
         return value;
     }
 
-    /** A time in milliseconds since 1970, which can also be written as text. */
+    /** Reads epoch milliseconds or an ISO 8601 timestamp, and returns epoch milliseconds. */
     public long time(Field field, long defaultValue) {
         return has(field)
                 ? FilterableField.parseMillis(
@@ -237,7 +249,7 @@ public record ExtensionRequest(
         }
     }
 
-    /** False if the request does not have it. */
+    /** Reads a boolean that defaults to false. */
     public boolean flag(Field field) {
         return has(field)
                 && switch (arguments.get(field.name()).asText("?")) {
@@ -251,7 +263,7 @@ public record ExtensionRequest(
         return has(field) ? flag(field) : defaultValue;
     }
 
-    /** A short text without line breaks. */
+    /** Reads a short, single-line string. */
     public String line(Field field, String defaultValue) {
         return checkLine(field.name(), text(field, defaultValue));
     }
@@ -263,7 +275,7 @@ public record ExtensionRequest(
         return text;
     }
 
-    /** One of some words. */
+    /** Reads a string that must be one of {@code choices}. */
     public String choice(Field field, String defaultValue, List<String> choices) {
         String word = text(field, defaultValue);
         if (!choices.contains(word)) {
@@ -272,7 +284,7 @@ public record ExtensionRequest(
         return word;
     }
 
-    /** An array of different short texts. */
+    /** Reads an array of short, single-line strings and removes duplicates. */
     public List<String> texts(Field field, List<String> defaultValue, int max) {
         if (!has(field)) {
             return defaultValue;
@@ -287,7 +299,7 @@ public record ExtensionRequest(
                 .toList();
     }
 
-    /** An array of texts, or one text with commas between them. Empty if the request does not have it. */
+    /** Reads a string array or a comma-separated string. Returns an empty list if it is absent. */
     public List<String> list(Field field, int max) {
         JsonNode value = json(field);
         List<String> items = !has(field)

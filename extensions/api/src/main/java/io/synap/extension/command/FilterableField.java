@@ -13,19 +13,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A field of a {@link ListQuerySchema}, and its filters. Immutable.
+ * A field of a {@link ListQuerySchema} with its filter operators. Immutable.
  *
- * @param values of a {@link Type#RANKED} field, in their order
- * @param reader gives a String, or a Long for a type that is no text; null or an empty text if the row has no value
+ * @param values the values of a {@link Type#RANKED} field in ascending order
+ * @param reader returns a String, or a Long for non-string types; null or an empty string means no value
  */
 record FilterableField<T>(String name, Type type, List<String> values, Function<T, ? extends @Nullable Object> reader) {
     enum Type {
         TEXT,
-        /** A text that is compared as a number if the filter has a number. */
+        /** A string that range filters compare numerically if their operand is a number. */
         ATTRIBUTE,
         RANKED,
         INTEGER,
-        /** Not negative. Its Long has the bits of the double, which are in the same order. */
+        /** A non-negative double, held as its IEEE 754 bits in a Long, which preserves the order. */
         DECIMAL,
         TIME,
         FLAG
@@ -33,7 +33,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
 
     private static final int VALUE_CHARS_MAX = 1024;
     private static final int VALUES_MAX = 100;
-    /** A cursor contains the key, and must fit into a URL. */
+    /** Sort keys are truncated, because the cursor contains one and must fit into a URL. */
     private static final int KEY_CHARS_MAX = 200;
 
     private static final Pattern DECIMAL = Pattern.compile("\\d{1,30}(\\.\\d{1,30})?([eE][-+]?\\d{1,2})?");
@@ -46,7 +46,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         return value instanceof String text && text.length() > KEY_CHARS_MAX ? text.substring(0, KEY_CHARS_MAX) : value;
     }
 
-    /** Compares two keys. A missing one is the least. */
+    /** Compares two sort keys, with null first. */
     static int compare(@Nullable Object left, @Nullable Object right) {
         if (left == null || right == null) {
             return Boolean.compare(left != null, right != null);
@@ -87,7 +87,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
             case "like", "ilike", "startswith", "endswith" -> textFilter(operator, singleValue(argument));
             default ->
                 throw ExtensionRequest.invalid(
-                        "'" + operator + "' is no operator; use eq, ne, gt, gte, lt, lte, like, ilike, in,"
+                        "'" + operator + "' is not an operator; use eq, ne, gt, gte, lt, lte, like, ilike, in,"
                                 + " isnull, isnotnull, startswith or endswith");
         };
     }
@@ -115,7 +115,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
 
     private Predicate<T> textFilter(String operator, String expected) {
         if (type == Type.INTEGER || type == Type.DECIMAL || type == Type.TIME || type == Type.FLAG) {
-            throw ExtensionRequest.invalid(operator + " needs a text, and " + name + " is none");
+            throw ExtensionRequest.invalid(operator + " requires a string field, but " + name + " is not one");
         }
         return switch (operator) {
             case "startswith" -> row -> text(row).startsWith(expected);
@@ -158,7 +158,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
 
     static long parseMillis(String name, String text) {
         try {
-            // The plus sign of an offset arrives as a blank if a query does not escape it.
+            // An unescaped plus sign in a UTC offset is decoded as a space.
             return text.contains("T")
                     ? OffsetDateTime.parse(text.replace(' ', '+')).toInstant().toEpochMilli()
                     : Long.parseLong(text);

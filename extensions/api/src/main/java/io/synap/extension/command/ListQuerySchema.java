@@ -35,17 +35,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a kind of row, by which requests filter, search and order a list of such rows. Immutable.
+ * Declares the fields of a row type, and uses them to filter, search, sort and paginate list requests. Immutable.
  *
- * <pre>{@code
- * var FIELDS = ListQuerySchema.of("id", Item::id).text("name", Item::name).searching("id", "name");
- * ExtensionReply list(ExtensionRequest request) { return FIELDS.answer(request, rows, row -> json(row)); }
- * }</pre>
+ * <p>Build a schema such as {@code ListQuerySchema.of("id", Item::id).text("name", Item::name)} once, and call
+ * {@link #query} for each request.
  *
- * <p>An empty text and null are both "no value". The methods that read a request throw INVALID_ARGUMENT or INVALID_CURSOR.
+ * <p>An empty string and null both mean "no value". Methods that read a request throw INVALID_ARGUMENT or
+ * INVALID_CURSOR.
  */
 public final class ListQuerySchema<T> {
-    /** The start of the name of an attribute in a filter. */
+    /** The name prefix of attribute filters. */
     public static final String ATTRIBUTES = "attributes.";
 
     private static final int LIMIT_DEFAULT = 100;
@@ -83,7 +82,7 @@ public final class ListQuerySchema<T> {
         this.attributes = attributes;
     }
 
-    /** Rows with this text as their id, which is also their order. */
+    /** Creates a schema with a string id field, which is also the default sort order. */
     public static <T> ListQuerySchema<T> of(String name, Function<T, String> id) {
         return new ListQuerySchema<>(id, Map.of(), List.of(), new Order(name, false), null).text(name, id);
     }
@@ -92,7 +91,7 @@ public final class ListQuerySchema<T> {
         return with(new FilterableField<>(name, FilterableField.Type.TEXT, List.of(), reader));
     }
 
-    /** A text that is one of these values in lower case, and is ordered as they are. */
+    /** Adds an enum-like field that sorts in the order of the lower-case {@code values}. */
     public ListQuerySchema<T> ranked(String name, List<String> values, Function<T, String> reader) {
         return with(new FilterableField<>(name, FilterableField.Type.RANKED, values, reader));
     }
@@ -101,19 +100,19 @@ public final class ListQuerySchema<T> {
         return with(new FilterableField<>(name, FilterableField.Type.INTEGER, List.of(), reader));
     }
 
-    /** A number that is not negative. */
+    /** Adds a non-negative floating-point field. */
     public ListQuerySchema<T> decimal(String name, Function<T, Double> reader) {
         return with(new FilterableField<>(
                 name, FilterableField.Type.DECIMAL, List.of(), reader.andThen(Double::doubleToLongBits)));
     }
 
-    /** A number from 0 to 1 with up to three decimals. */
+    /** Adds a ratio field from 0 to 1 with up to three decimals. */
     public ListQuerySchema<T> share(String name, Function<T, Double> reader) {
         return with(new FilterableField<>(
                 name, FilterableField.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
     }
 
-    /** Milliseconds since 1970, or 0 for none. A filter can also have a time of ISO 8601. */
+    /** Adds an epoch-millisecond field in which 0 means no value. Filters also accept ISO 8601. */
     public ListQuerySchema<T> time(String name, Function<T, Long> reader) {
         Function<T, @Nullable Long> orNone = row -> reader.apply(row) == 0 ? null : reader.apply(row);
         return with(new FilterableField<>(name, FilterableField.Type.TIME, List.of(), orNone));
@@ -124,23 +123,23 @@ public final class ListQuerySchema<T> {
                 new FilterableField<T>(name, FilterableField.Type.FLAG, List.of(), row -> reader.test(row) ? 1L : 0L));
     }
 
-    /** Filters can also name {@code attributes.NAME}. The reader gives an empty text if the row does not have it. */
+    /** Enables {@code attributes.NAME} filters. The reader returns an empty string for a missing attribute. */
     public ListQuerySchema<T> attributes(BiFunction<T, String, String> reader) {
         return new ListQuerySchema<>(id, fields, searchFields, order, reader);
     }
 
-    /** Each keyword of {@code search} must be in one of these fields. */
+    /** Sets the fields for {@code search}. Each keyword must occur in at least one of them. */
     public ListQuerySchema<T> searching(String... names) {
         return new ListQuerySchema<>(
                 id, fields, Stream.of(names).map(this::field).toList(), order, attributes);
     }
 
-    /** Each keyword of {@code search} must be in this text, which is no field. */
+    /** Makes {@code search} match a derived string instead of declared fields. */
     public ListQuerySchema<T> searching(Function<T, String> reader) {
         return new ListQuerySchema<>(id, fields, List.of(text("search", reader).field("search")), order, attributes);
     }
 
-    /** The order of a request that names none. */
+    /** Sets the default sort order. */
     public ListQuerySchema<T> orderedBy(String name, boolean descending) {
         return new ListQuerySchema<>(id, fields, searchFields, new Order(field(name).name(), descending), attributes);
     }
@@ -151,7 +150,7 @@ public final class ListQuerySchema<T> {
         return new ListQuerySchema<>(id, extendedFields, searchFields, order, attributes);
     }
 
-    /** The rows that pass {@code search} and all filters among these arguments. Other arguments are ignored. Thread-safe. */
+    /** Builds a thread-safe predicate from {@code search} and the filter arguments. Ignores other arguments. */
     public Predicate<T> filter(ObjectNode arguments) {
         List<Predicate<T>> predicates = new ArrayList<>();
         for (Map.Entry<String, JsonNode> argument : arguments.properties()) {
@@ -201,13 +200,13 @@ public final class ListQuerySchema<T> {
         return field(name).text(row);
     }
 
-    /** A filter on a field of texts, as a test of its values. */
+    /** Builds the filter of a string field as a predicate on values instead of rows. */
     public Predicate<String> valueFilter(String name, String operator, JsonNode argument) {
         FilterableField<T> field = field(name);
         return new FilterableField<String>(name, field.type(), field.values(), text -> text).filter(operator, argument);
     }
 
-    /** Reads a time as filters have it. */
+    /** Parses epoch milliseconds or an ISO 8601 timestamp. */
     public static long parseMillis(String name, String text) {
         return FilterableField.parseMillis(name, text);
     }
@@ -221,16 +220,16 @@ public final class ListQuerySchema<T> {
         }
         FilterableField<T> field = fields.get(name);
         if (field == null) {
-            throw ExtensionRequest.invalid("'" + name + "' is no field of this list; it has "
+            throw ExtensionRequest.invalid("'" + name + "' is not a field of this list; it has "
                     + String.join(", ", fields.keySet()) + (reader == null ? "" : " and " + ATTRIBUTES + "NAME"));
         }
         return field;
     }
 
     /**
-     * The page of these rows that a request asks for. Of rows with the same id the last one counts.
+     * Filters and sorts the rows and returns the requested page. If ids repeat, the last row wins.
      *
-     * @param view makes a record, a map or a JSON tree of a row of the page
+     * @param view converts a row of the page to a record, map or JSON tree
      */
     public ExtensionReply.Value query(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
         Predicate<T> filter = filter(request.arguments());
@@ -278,12 +277,7 @@ public final class ListQuerySchema<T> {
         return reply;
     }
 
-    /**
-     * The answer of a list.
-     *
-     * @param total null if it is not known
-     * @param cursor null on the last page
-     */
+    /** Builds a list reply. @param total null if unknown @param cursor null on the last page */
     public static ExtensionReply.Value page(
             ExtensionRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
         ObjectNode json = SnakeCaseJson.object();

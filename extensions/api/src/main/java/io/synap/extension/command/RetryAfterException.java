@@ -3,7 +3,7 @@ package io.synap.extension.command;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** TOO_MANY_REQUESTS with a known wait, which a route sends as {@code Retry-After}. */
+/** A TOO_MANY_REQUESTS error with a retry delay, which HTTP routes send as {@code Retry-After}. */
 public final class RetryAfterException extends SynapException {
     private final long seconds;
 

@@ -5,8 +5,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * A pattern of SQL's LIKE: {@code %} is any text, {@code _} is one character, and a backslash makes the next character
- * literal. A test reads each character of the text once: bit n of its state says that n symbols have matched. Immutable.
+ * A SQL LIKE pattern: {@code %} matches any string, {@code _} matches one character, and a backslash escapes the next
+ * character. Matches in one pass with the bit-parallel Shift-And algorithm: state bit n means that n symbols have
+ * matched. Immutable.
  */
 final class SqlLikePattern implements Predicate<String> {
     private final long[] percentMask;

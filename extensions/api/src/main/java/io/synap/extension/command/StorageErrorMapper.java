@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 public final class StorageErrorMapper {
     private StorageErrorMapper() {}
 
-    /** An error of the server keeps its code. Of an error of the client itself, the caller learns whether it may retry. */
+    /** Server errors keep their code. Client-side errors map to a code that indicates whether a retry is safe. */
     public static SynapException of(SynapClientException failed) {
         ErrorCode code = Stream.of(ErrorCode.values())
                 .filter(failed::is)

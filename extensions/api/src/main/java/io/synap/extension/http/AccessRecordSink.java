@@ -4,12 +4,12 @@ import java.time.Clock;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Receives the records of the server's own HTTP requests. It never waits. Confined to one event loop. */
+/** Receives the access records of the server's own HTTP requests. Never blocks. Confined to one event loop. */
 public interface AccessRecordSink {
     /**
-     * @param paths those that are recorded; they can end with {@code *}
-     * @param excludedCommands the names of the commands that are never recorded
-     * @param geoHeaders the headers that name a country
+     * @param paths the paths to record, optionally ending in {@code *}
+     * @param excludedCommands the commands that are never recorded
+     * @param geoHeaders the headers that carry a country code
      */
     record Options(List<String> paths, List<String> excludedCommands, List<String> geoHeaders, Clock clock) {}
 

@@ -14,17 +14,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The hosts that one setting allows the server to call. Immutable. */
+/** An allowlist of outbound hosts from one setting, which protects against server-side request forgery. Immutable. */
 public final class AllowedHosts {
     private static final int PORT_MAX = 65_535;
 
-    /** The ranges of IANA's registry of special addresses, without the private ones; and the platform address of Azure. */
+    /** IANA special-purpose address ranges, excluding private IPv4 networks, plus Azure's platform address. */
     private static final List<Range> SPECIAL_RANGES =
             Range.parseAll("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
-                    // Of IPv6 only 2000::/3 is ordinary, without the ranges that contain an address of IPv4.
+                    // All IPv6 addresses outside global unicast (2000::/3), plus the ranges that embed IPv4 addresses.
                     + " ::/3 4000::/2 8000::/1 2001::/23 2002::/16");
 
-    /** {@link URI} has no host and no port if the name has an underscore, as the names of containers often do. */
+    /** {@link URI} cannot parse the host and port of a name with an underscore, which is common for containers. */
     private static final Pattern NAME_WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]{1,253})(?::(\\d{1,5}))?");
 
     private record Range(InetAddress first, int bits) {
@@ -48,14 +48,14 @@ public final class AllowedHosts {
     private final List<String> hosts;
     private final ErrorCode refusalCode;
 
-    /** @param setting its name, for the message of a refusal */
+    /** @param setting the setting's name, used in error messages */
     public AllowedHosts(String setting, List<String> hosts, ErrorCode refusalCode) {
         this.setting = setting;
         this.hosts = hosts;
         this.refusalCode = refusalCode;
     }
 
-    /** The text in ASCII, if it is a URL of HTTP or HTTPS without a user. */
+    /** Returns the URL in ASCII form, or empty unless it is a valid HTTP(S) URL without user info. */
     public static Optional<String> parseUrl(String text) {
         try {
             URI url = new URI(text);
@@ -84,7 +84,7 @@ public final class AllowedHosts {
     }
 
     /**
-     * Those of the addresses of an allowed URL to which the server may connect.
+     * Filters the resolved addresses of an allowed URL. Special-purpose addresses must be listed explicitly.
      *
      * @param resolved empty if only a proxy can resolve the name
      */
@@ -106,7 +106,7 @@ public final class AllowedHosts {
     private boolean isListed(String host, int port) {
         String suffix = ":" + port;
         return hosts.stream().anyMatch(entry -> {
-            // An address of IPv6 has a port only after brackets.
+            // An IPv6 entry can have a port only if the address is in brackets.
             boolean hasPort =
                     entry.endsWith(suffix) && (entry.startsWith("[") || entry.indexOf(':') == entry.lastIndexOf(':'));
             return canonical(hasPort ? entry.substring(0, entry.length() - suffix.length()) : entry)
@@ -122,13 +122,13 @@ public final class AllowedHosts {
         }
     }
 
-    /** Empty if the URL has none. */
+    /** Returns the URL's host, or an empty string if it has none. */
     public static String host(URI url) {
         Matcher name = NAME_WITH_UNDERSCORE.matcher(String.valueOf(url.getRawAuthority()));
         return name.matches() ? name.group(1) : Objects.requireNonNullElse(url.getHost(), "");
     }
 
-    /** Also of a URL that names none. */
+    /** Returns the URL's port, or the default port of its scheme. */
     public static int port(URI url) {
         Matcher name = NAME_WITH_UNDERSCORE.matcher(String.valueOf(url.getRawAuthority()));
         if (name.matches() && name.group(2) != null) {

@@ -9,16 +9,17 @@ import java.util.zip.Inflater;
 import java.util.zip.ZipException;
 
 /**
- * Decompresses a sequence of gzip members (RFC 1952) or zlib streams (RFC 1950). Only zeros and white space may follow a member; any
- * other input that is no member is an IOException. Confined to one thread.
+ * Decompresses concatenated gzip members (RFC 1952) or zlib streams (RFC 1950). Trailing data other than zeros and
+ * whitespace causes an IOException. Confined to one thread.
  *
- * <p>The JDK's streams end silently at a damaged header or a preset dictionary, and its gzip stream recurses for each empty member.
+ * <p>The JDK streams are unsuitable: they end silently at a corrupt header or preset dictionary, and the gzip stream
+ * recurses for each empty member.
  */
 public final class DecompressingInputStream extends InputStream {
     private static final int BUFFER_BYTES = 16 << 10;
     private static final String PADDING = "\0 \t\r\n";
 
-    /** ID1, ID2 and the method deflate, in little-endian order. */
+    /** The header bytes ID1, ID2 and CM (deflate), in little-endian order. */
     private static final int GZIP_START = 0x088b1f;
 
     // The flags of a gzip header.
@@ -35,7 +36,9 @@ public final class DecompressingInputStream extends InputStream {
     private final Inflater inflater;
     private final CRC32 checksum = new CRC32();
 
-    /** An array, because the console runs this class too, and TeaVM's inflater takes no ByteBuffer. */
+    /**
+     * A plain array, because the web console also runs this class and TeaVM's inflater does not accept a ByteBuffer.
+     */
     private final byte[] input = new byte[BUFFER_BYTES];
 
     private int position;
@@ -45,14 +48,14 @@ public final class DecompressingInputStream extends InputStream {
     private DecompressingInputStream(InputStream in, boolean isGzip) throws IOException {
         this.in = in;
         this.isGzip = isGzip;
-        // Before the inflater exists, because nobody closes a stream whose constructor has failed.
+        // Read the header before allocating the inflater, which would leak if the constructor threw.
         if (isGzip) {
             skipHeader();
         }
         this.inflater = new Inflater(isGzip);
     }
 
-    /** Reads the first header. */
+    /** Opens a gzip stream and reads its first header immediately. */
     public static InputStream gzip(InputStream in) throws IOException {
         return new DecompressingInputStream(in, true);
     }
@@ -75,7 +78,8 @@ public final class DecompressingInputStream extends InputStream {
             } else if (inflater.needsDictionary()) {
                 throw new ZipException("it needs a preset dictionary");
             } else if (!hasInput()) {
-                // A trailer follows all output. TeaVM's inflater fails if it is called without input.
+                // The stream is truncated, because at least the trailer must follow. TeaVM's inflater fails if called
+                // without input.
                 throw new EOFException();
             } else {
                 int count = inflate(into, offset, length);
@@ -140,7 +144,7 @@ public final class DecompressingInputStream extends InputStream {
         }
     }
 
-    /** Unsigned and little-endian. */
+    /** Reads an unsigned little-endian integer. */
     private long readLittleEndian(int bytes) throws IOException {
         long number = 0;
         for (int i = 0; i < bytes; i++) {

@@ -3,7 +3,7 @@ package io.synap.extension.http;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A receiver has refused a webhook or an e-mail. The message has its reason, and no secret. */
+/** Thrown when a receiver rejects a webhook or email. The message contains the reason but no secrets. */
 public final class DeliveryException extends IOException {
     private final boolean permanent;
     private final Duration retryAfter;
@@ -14,12 +14,12 @@ public final class DeliveryException extends IOException {
         this.retryAfter = retryAfter;
     }
 
-    /** Whether the receiver says that it would refuse the same message again. */
+    /** Whether the rejection is permanent, so that a retry would fail too. */
     public boolean isPermanent() {
         return permanent;
     }
 
-    /** The wait that the receiver asks for; else zero. */
+    /** Returns the retry delay requested by the receiver, or zero. */
     public Duration retryAfter() {
         return retryAfter;
     }

@@ -15,7 +15,10 @@ public final class EndpointNormalizer {
     /** In a template, a question mark also marks an optional part: {@code /users/:id?}, {@code /users/{id?}}. */
     private static final Pattern QUERY = Pattern.compile("(?<!\\()\\?[^/})]");
 
-    /** Words with digits, such as {@code oauth2}, {@code sha256} or {@code v1beta1}, have fewer or are shorter. */
+    /**
+     * These thresholds keep words such as {@code oauth2}, {@code sha256} and {@code v1beta1} from being classified as
+     * ids.
+     */
     private static final int ID_DIGITS_MIN = 4;
 
     private static final int HEX_CHARS_MIN = 8;
@@ -23,7 +26,7 @@ public final class EndpointNormalizer {
 
     private EndpointNormalizer() {}
 
-    /** The path of a URL or of the target of a request: without origin, query, fragment and the session of a servlet. */
+    /** Extracts the path from a URL or request target, removing the origin, query, fragment and {@code jsessionid}. */
     public static String path(String target) {
         int start = 0;
         if (!target.startsWith("/")) {
@@ -35,7 +38,10 @@ public final class EndpointNormalizer {
         return path.isEmpty() ? "/" : TextTruncation.truncate(path, HttpRequestRecord.PATH_CHARS_MAX);
     }
 
-    /** The template without a query; if that is empty, the path with {@code :id} for each part that looks like an id. */
+    /**
+     * Returns the route template without its query. If the template is empty, returns the path with id-like segments
+     * replaced by {@code :id}.
+     */
     public static String of(String template, String path) {
         if (!template.isEmpty()) {
             int mark = template.indexOf('?');
@@ -74,7 +80,7 @@ public final class EndpointNormalizer {
             previous = current;
         }
         boolean isNumber = digits > 0 && (letters == 0 || (isHex && segment.length() >= HEX_CHARS_MIN));
-        // Random letters and digits change their kind more often than words do.
+        // Random tokens switch between upper case, lower case and digits more often than words do.
         boolean isToken = segment.length() >= TOKEN_CHARS_MIN && digits > 0 && typeChanges * 3 > segment.length();
         boolean isMail = segment.indexOf('@') > 0 || segment.indexOf("%40") > 0;
         return isNumber || isToken || isMail || (digits >= ID_DIGITS_MIN && segment.indexOf('%') < 0);

@@ -5,14 +5,14 @@ import io.synap.extension.text.LowerCaseEnum;
 import io.synap.extension.text.SnakeCaseJson;
 
 /**
- * Where a request came from. A text that is not known is empty, and such a coordinate is NaN. Immutable.
+ * The geographic origin of a request. Unknown strings are empty, and unknown coordinates are NaN. Immutable.
  *
- * @param country two capital letters of ISO 3166-1
+ * @param country the upper-case ISO 3166-1 alpha-2 code
  */
 public record GeoLocation(String country, String region, String city, double lat, double lon, Source source) {
     public static final GeoLocation NONE = new GeoLocation("", "", "", Double.NaN, Double.NaN, Source.NONE);
 
-    /** The location's source. The order is stored. */
+    /** How the location was determined. The ordinals are part of the storage format. */
     public enum Source implements LowerCaseEnum {
         NONE,
         PLATFORM,

@@ -6,32 +6,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** The connections to webhooks, AI providers and the SMTP server, which the server provides. No method waits. Thread-safe. */
+/** The server's outbound transport for webhooks, AI providers and SMTP. All methods are non-blocking. Thread-safe. */
 public interface HttpAndMailTransport {
-    /** Gets an answer while it arrives. No method may wait. */
+    /** Receives a streamed HTTP response. Callbacks must not block. */
     interface Receiver {
-        /** @param headers with names in lower case */
+        /** @param headers keyed by lower-case name */
         void onHeaders(int status, Map<String, String> headers);
 
         void onBodyChunk(byte[] chunk);
     }
 
-    /** The addresses of the host of a URL. None if only the proxy for HTTPS can resolve it. */
+    /** Resolves the URL's host. The list is empty if only the HTTPS proxy can resolve it. */
     CompletableFuture<List<InetAddress>> resolve(URI url);
 
     /**
-     * Sends a request to the first of these addresses that accepts a connection, and follows no redirect. The result is complete
-     * after the last part of the answer. Cancelling it closes the connection.
+     * Sends a request to the first address that accepts a connection, without following redirects. The future completes
+     * after the last response chunk. Cancelling it closes the connection.
      */
     CompletableFuture<?> send(
             String method, URI url, List<InetAddress> addresses, Map<String, String> headers, byte[] body, Receiver receiver);
 
     /**
-     * Sends plain text. The result has the recipients that the server has accepted; cancelling it closes the connection. It fails with a
-     * {@link DeliveryException} if the only recipient is refused.
+     * Sends a plain-text email. The future yields the accepted recipients, or fails with {@link DeliveryException} if
+     * the only recipient is rejected. Cancelling it closes the connection.
      *
-     * @param id for the Message-ID
-     * @param subject one line
+     * @param id used in the Message-ID header
+     * @param subject a single line
      */
     CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text);
 }

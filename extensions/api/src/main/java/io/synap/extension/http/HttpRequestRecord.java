@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 
 /**
- * An HTTP request that was answered, without headers and bodies. A text that is not known is empty, and such a size is 0.
- * Immutable.
+ * The metadata of a completed HTTP request, without headers or bodies. Unknown strings are empty, and unknown sizes are
+ * 0. Immutable.
  *
- * @param timeMillis when it started
- * @param endpoint the template of its route, such as {@code /users/:id}
- * @param path without the query
- * @param id the id that the service has given to the request
+ * @param timeMillis the start time
+ * @param endpoint the route template, such as {@code /users/:id}
+ * @param path the path without the query
+ * @param id the request id assigned by the service
  */
 public record HttpRequestRecord(
         long timeMillis,
@@ -33,15 +33,15 @@ public record HttpRequestRecord(
         String stage,
         String ip,
         GeoLocation geo) {
-    /** The status of a request whose client has left before the response, as in nginx. */
+    /** The nginx status for a client that disconnected before the response. */
     public static final int CLIENT_CLOSED_REQUEST = 499;
 
-    /** The endpoint of requests that no route has taken. */
+    /** The endpoint of requests that matched no route. */
     public static final String UNMATCHED = "(unmatched)";
 
     public static final int PATH_CHARS_MAX = 2048;
 
-    /** A record with only what is required. Its endpoint is its path. */
+    /** Creates a record with only the required fields, using the path as the endpoint. */
     public static HttpRequestRecord of(long timeMillis, String method, String path, int status, long durationMicros) {
         return new HttpRequestRecord(
                 timeMillis,
@@ -70,7 +70,7 @@ public record HttpRequestRecord(
         return with(endpoint, path, user, location);
     }
 
-    /** With other values for these four fields. */
+    /** Returns a copy with these four fields replaced. */
     public HttpRequestRecord with(String endpoint, String path, String user, GeoLocation location) {
         return new HttpRequestRecord(
                 timeMillis,
@@ -99,7 +99,7 @@ public record HttpRequestRecord(
         return durationMicros / 1000.0;
     }
 
-    /** With the names that services send; a text that is not known is null. */
+    /** Converts the record to JSON with the field names of the ingest API. Unknown strings become null. */
     public ObjectNode json() {
         ObjectNode json = SnakeCaseJson.object()
                 .put("time_ms", timeMillis)

@@ -14,7 +14,7 @@ public final class RetryAfterHeader {
 
     private RetryAfterHeader() {}
 
-    /** The wait for seconds or a date, rounded up; zero for any other text. */
+    /** Parses seconds or an HTTP date into a delay, rounded up to seconds. Returns zero for an invalid value. */
     public static Duration parse(String header, Instant now) {
         Matcher seconds = SECONDS.matcher(header);
         if (seconds.matches()) {

@@ -4,11 +4,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The ids in a header {@code traceparent} of W3C Trace Context. Both are empty if it is missing or invalid. Immutable. */
+/**
+ * The ids of a W3C Trace Context {@code traceparent} header. Both are empty if the header is missing or invalid.
+ * Immutable.
+ */
 public record Traceparent(String traceId, String parentId) {
     private static final Traceparent NONE = new Traceparent("", "");
 
-    /** Only versions after 00 can have further fields. An id of zeros is no id. */
+    /** Only versions above 00 may have additional fields. All-zero ids are invalid. */
     private static final Pattern FORM = Pattern.compile(
             "(?!ff|00.{54})[\\da-f]{2}-(?!0{32})([\\da-f]{32})-(?!0{16})([\\da-f]{16})-[\\da-f]{2}(?:-|\\z)",
             Pattern.DOTALL);

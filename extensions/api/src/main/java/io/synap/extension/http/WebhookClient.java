@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Sends webhooks to the hosts that one setting allows. Thread-safe. */
+/** Sends webhooks to allowlisted hosts. Thread-safe. */
 public final class WebhookClient {
     private static final int URL_CHARS_MAX = 2000;
 
@@ -40,7 +40,7 @@ public final class WebhookClient {
                                 + " user, and have at most " + URL_CHARS_MAX + " characters"));
     }
 
-    /** Without path and query, because many services have their token there. */
+    /** Masks the path and query, where many services put their token. */
     public static String redactUrl(String url) {
         return url.replaceFirst("^(\\w+://[^/?#]*)[/?#].*", "$1/***");
     }
@@ -50,7 +50,7 @@ public final class WebhookClient {
         hosts.check(url);
     }
 
-    /** Sends a signed request, and returns the status of a successful answer. See {@link #send}. */
+    /** Sends a signed request with {@link #send} and returns its 2xx status. Throws for any other status. */
     public int post(URI url, String secret, String id, byte[] body, Duration timeout)
             throws IOException, InterruptedException {
         WebhookResponse response = send(
@@ -66,10 +66,10 @@ public final class WebhookClient {
     }
 
     /**
-     * Sends a POST, and returns the response with any status.
+     * Sends a POST and returns the response, whatever its status.
      *
-     * @param secrets what the response must not show, besides the path and the query
-     * @param timeout for the name, and again for the answer
+     * @param secrets values to mask in the response, in addition to the URL's path and query
+     * @param timeout applies separately to DNS resolution and to the response
      * @throws SynapException if the host or its address is not allowed
      */
     public WebhookResponse send(URI url, Map<String, String> headers, byte[] body, List<String> secrets, Duration timeout)

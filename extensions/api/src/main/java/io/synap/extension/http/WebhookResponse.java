@@ -17,7 +17,7 @@ public final class WebhookResponse implements HttpAndMailTransport.Receiver {
     private static final int BODY_BYTES_MAX = 4096;
     private static final int SECRET_CHARS_MIN = 4;
 
-    /** The status decides, so a body that does not end delays the call only by this time. */
+    /** The maximum wait for the body. Only the status determines success. */
     private static final long BODY_MILLIS_MAX = 1000;
 
     final CompletableFuture<Integer> status = new CompletableFuture<>();
@@ -54,7 +54,7 @@ public final class WebhookResponse implements HttpAndMailTransport.Receiver {
         return status.resultNow();
     }
 
-    /** The body as one short line. Receivers quote requests, so it hides each word of a secret. */
+    /** Returns the body as one short line. Masks each token of the secrets, because receivers may echo the request. */
     public synchronized String reason() {
         String text = body.toString(StandardCharsets.UTF_8);
         List<String> words = secrets.stream()
@@ -68,7 +68,7 @@ public final class WebhookResponse implements HttpAndMailTransport.Receiver {
         return TextTruncation.line(text.replaceAll("\\s+", " ").strip());
     }
 
-    /** This response as a refusal. */
+    /** Converts this response to a delivery failure. */
     public synchronized DeliveryException toException(boolean permanent) {
         String reason = reason();
         String detail = status() / 100 == 3 ? "; redirects are not followed" : reason.isEmpty() ? "" : ": " + reason;

@@ -10,7 +10,7 @@ import java.util.Map;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The secrets and the signatures of Standard Webhooks. Stateless. */
+/** Generates secrets and signs requests according to the Standard Webhooks specification. Stateless. */
 public final class WebhookSignature {
     private static final String PREFIX = "whsec_";
     private static final String ALGORITHM = "HmacSHA256";

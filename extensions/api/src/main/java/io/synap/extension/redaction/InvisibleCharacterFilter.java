@@ -2,12 +2,12 @@ package io.synap.extension.redaction;
 
 import java.util.regex.Pattern;
 
-/** Removes invisible characters, which a program still reads. Stateless. */
+/** Removes characters that are invisible to people but still read by programs. Stateless. */
 public final class InvisibleCharacterFilter {
 
     private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]{0,32}[mK]");
 
-    /** With the block of tags, variation selectors, and the fillers that are letters without a shape. */
+    /** Includes the Unicode Tags block, variation selectors and Hangul fillers. */
     private static final Pattern HIDDEN = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Co}\\x{E0000}-\\x{E0FFF}"
             + "\\x{FE00}-\\x{FE0F}\\x{180B}-\\x{180F}\\x{34F}\\x{115F}\\x{1160}\\x{3164}\\x{FFA0}&&[^\\n\\t]]");
 
@@ -15,7 +15,7 @@ public final class InvisibleCharacterFilter {
 
     private InvisibleCharacterFilter() {}
 
-    /** Without colours, control characters, controls of the direction and characters of no width. Lines end with LF. */
+    /** Removes ANSI color codes and control, bidirectional and zero-width characters. Normalizes line endings to LF. */
     public static String strip(String text) {
         if (text.chars().allMatch(character -> (character >= ' ' && character <= '~') || character == '\n' || character == '\t')) {
             return text;

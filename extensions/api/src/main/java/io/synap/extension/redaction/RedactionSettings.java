@@ -4,10 +4,10 @@ import com.google.re2j.Pattern;
 import java.util.Map;
 
 /**
- * The data to redact beside secrets. Immutable.
+ * Selects the data to redact in addition to secrets. Immutable.
  *
- * @param personal whether personal data is
- * @param patterns those of the operator, by the name that their placeholders get
+ * @param personal whether to redact personal data
+ * @param patterns the operator's custom patterns, keyed by placeholder name
  */
 public record RedactionSettings(boolean personal, Map<String, Pattern> patterns) {
 

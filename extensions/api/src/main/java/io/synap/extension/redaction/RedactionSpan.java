@@ -1,10 +1,6 @@
 package io.synap.extension.redaction;
 
-/**
- * A part of a text that is replaced.
- *
- * @param kind the name of its placeholder
- */
+/** A character range to redact. @param kind the placeholder name */
 record RedactionSpan(int start, int end, String kind) {
 
     static final String SECRET = "secret";

@@ -4,20 +4,26 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the values of fields with secret names: in pairs, JSON, XML, headers, URLs and options. Stateless. */
+/**
+ * Finds the values of secret-named fields in key-value pairs, JSON, XML, headers, URLs and command-line options.
+ * Stateless.
+ */
 public final class SecretFieldFinder {
 
-    /** With the backslashes of JSON in JSON. */
+    /** Matches a quote, including the backslashes that nested JSON adds. */
     private static final String QUOTE = "\\\\{0,7}[\"']";
 
-    /** A name, and all up to its value. The first separator is that of {@code {"name": "PASSWORD", "value": …}}. */
+    /**
+     * Matches a field name and the separator before its value. The first alternative handles {@code {"name":
+     * "PASSWORD", "value": …}}.
+     */
     private static final Pattern FIELD = Pattern.compile("([\\w.-]++)("
             + (QUOTE + ", ?" + QUOTE + "value" + QUOTE + ": ?")
             + ("|(?:" + QUOTE + ")?]?[ \\t]{0,40}(?:=>|:=|=|:(?!:)|%3[Dd])")
             + "(?:\\s{1,40}(?=\")|[ \\t]{0,40})"
             + "|', (?=')(?<=\\('[\\w-]{1,64}', )|>| {1,8})");
 
-    /** A name with such an end describes a secret, or is that of a class. */
+    /** Suffixes that indicate a class name or metadata about a secret, such as {@code token_ttl}. */
     private static final Pattern DESCRIPTIVE_SUFFIX =
             Pattern.compile("(?i)(?:exception|error|manager|service|provider|filter|handler"
                 + "|controller|izer|\\.java|\\.go|\\.py|count|type|file|path|dir|url|uri|endpoint|name|ttl|length|size|expiry"
@@ -28,13 +34,16 @@ public final class SecretFieldFinder {
     private static final Pattern WHOLE_LINE_HEADER = Pattern.compile("(?i)(?:authorization|cookie)$");
     private static final Pattern WITHOUT_SEPARATOR = Pattern.compile("^-|(?i)^(?:requirepass|masterauth)$");
 
-    /** No value, a variable of a template, a placeholder, or the start of a sentence about the secret. */
+    /**
+     * Matches empty values, template variables, placeholders, and words such as "expired" that start a message about
+     * the secret.
+     */
     private static final Pattern HARMLESS_VALUE = Pattern.compile("(?i)|<\\*>|\\*++|\\{}"
             + "|\\[(?:\\w++-\\d++|secret|redacted|filtered)?]"
             + "|(?:null|nil|none|true|false|yes|no|not|undefined|expired|invalid|missing"
             + "|failed|unable|cannot|error|connection|incorrect|wrong|required|empty|too)[.,]?");
 
-    /** A word or a sign that precedes the secret itself, as a block of YAML does. */
+    /** Matches an authentication scheme or YAML block indicator that precedes the secret. */
     private static final Pattern SCHEME = Pattern.compile("(?:Bearer|Basic|Token|ApiKey) |[|>]-?\\n *+");
 
     private static final Pattern NEXT_PAIR = Pattern.compile("[&;,][\\w.-]{1,64}=");
@@ -81,7 +90,7 @@ public final class SecretFieldFinder {
         return character < 0x80 && (Character.isLetterOrDigit(character) || character == '_' || character == '.' || character == '-');
     }
 
-    /** Spares most words the regular expressions. */
+    /** A cheap prefilter that skips the field regex for most words. */
     private static boolean canBeSecret(String name) {
         return name.equals("key") || name.equals("code") || SecretFieldNames.isSecret(name);
     }
@@ -102,7 +111,7 @@ public final class SecretFieldFinder {
         if (name.equals("key") || name.equals("code")) {
             return field.start() > 0 && "?&".indexOf(text.charAt(field.start() - 1)) >= 0;
         }
-        // The name of a logger is followed by a colon, and can have a package such as "token".
+        // A logger name is also followed by a colon, and its package may contain a word such as "token".
         boolean isLogger = separator.equals(": ") && name.matches("(?:[a-z]\\w*+\\.){2,20}[A-Z]\\w*+");
         return !isLogger && isSecret(name);
     }
@@ -132,7 +141,7 @@ public final class SecretFieldFinder {
         return new RedactionSpan(start, end, RedactionSpan.SECRET);
     }
 
-    /** @param escapes the backslashes before the quotes, in JSON that is itself a string of JSON */
+    /** @param escapes the number of backslashes before each quote, which is nonzero in nested JSON */
     private static int quoteEnd(String text, int open, int escapes) {
         int backslashes = 0;
         for (int i = open + 1; i < text.length(); i++) {
@@ -164,7 +173,10 @@ public final class SecretFieldFinder {
         return position;
     }
 
-    /** A password can contain any sign, so only a blank or a further pair ends it. Punctuation at its end stays. */
+    /**
+     * Finds the end of an unquoted value. Passwords can contain any symbol, so only whitespace or the next field ends
+     * it. Trailing punctuation is excluded.
+     */
     private static int wordEnd(String text, int from) {
         Matcher pair = NEXT_PAIR.matcher(text);
         int end = from;

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** The one list of the names of fields that hold secrets, for the server's log and for {@link TextRedactor}. Stateless. */
+/** The field names that indicate secrets, shared by the server log and {@link TextRedactor}. Stateless. */
 public final class SecretFieldNames {
 
-    /** Parts of names, without separators. */
+    /** Matched anywhere in a name after its separators are removed. */
     private static final List<String> SUBSTRINGS = List.of(
             "password",
             "token",
@@ -32,7 +32,7 @@ public final class SecretFieldNames {
             "jsessionid",
             "phpsessid");
 
-    /** Words that are also parts of harmless ones, so they count only as the last word of a name. */
+    /** Matched only as the last word of a name, because they also occur inside harmless words. */
     private static final List<String> SUFFIXES =
             List.of("pass", "pwd", "pw", "auth", "sig", "signature", "jwt", "otp", "cvv", "cvc");
 
@@ -41,7 +41,10 @@ public final class SecretFieldNames {
 
     private SecretFieldNames() {}
 
-    /** In any case, with any separators, and also as a part such as in {@code DB_PASSWORD}. */
+    /**
+     * Whether the name indicates a secret. Ignores case and separators, and matches substrings as in
+     * {@code DB_PASSWORD}.
+     */
     public static boolean isSecret(String name) {
         String normalized = name.replace("-", "").replace("_", "").replace(".", "").toLowerCase(Locale.ROOT);
         for (String part : SUBSTRINGS) {

@@ -10,15 +10,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A sensitive value, matched by a regex. Every expression starts at the beginning of a word, and each of its
- * repetitions is bounded or ends the match, so a search takes linear time. Immutable.
+ * A regex for one kind of sensitive value. Matching takes linear time, because each regex starts at a word boundary and
+ * each repetition is bounded or final. Immutable.
  *
- * @param hints a text is searched only if its {@link #prefilterText} has one of them
- * @param pattern its first group, if it has one, is the value
+ * @param hints the regex runs only if the {@link #prefilterText} contains one of these
+ * @param pattern its capture group, if any, is the value to redact
  */
 record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, Predicate<String> validator) {
 
-    /** A word also starts after an escape such as that of a line end. */
+    /** Matches a word boundary, including after a backslash escape or percent escape. */
     private static final String WORD_START = "(?<![A-Za-z0-9](?<!\\\\[nrt]|%[23][0-9A-F]))";
 
     private static final String STANDALONE_START = "(?<![\\w.+-])";
@@ -26,19 +26,22 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
     private static final String BASE64 = "[A-Za-z0-9+/]";
     private static final Pattern IPV6 = Pattern.compile("(?=.*\\d)(?=.*\\w{3}).*::.*|(?=.*\\w{3})(?:\\w++:){7}\\w++");
 
-    /** The lengths are below the real ones, because a stored line can end inside of a key. */
+    /**
+     * The known secret formats. Minimum lengths are below the real key lengths, because a stored line can be truncated
+     * inside a key.
+     */
     static final List<SensitiveValuePattern> SECRETS = List.of(
             secret(
                     "private key",
                     "(?s)-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----"
                             + ".*?(?:-----END [A-Z0-9 ]{0,50}-----|\\z)"),
-            // A line of such a key that has become a record of its own.
+            // One line of a PEM key that was ingested as a separate record.
             of(
                     RedactionSpan.SECRET,
                     "mii|LONG",
                     "(?m)(?<!\\S)(?:MII" + BASE64 + "{40,}+=*+|" + BASE64 + "{64}(?:" + BASE64 + "{6})?$)",
                     SensitiveValuePattern::looksRandom),
-            // The last line of such a key is shorter.
+            // The shorter last line of a PEM key.
             of(
                     RedactionSpan.SECRET,
                     "=\n",
@@ -62,7 +65,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                     WORD_START + "(?i:bearer|basic)(?: |%20)([\\w.~+/-]{8,}+=*+)",
                     value -> !value.matches("[A-Z]?[a-z_-]++[.=]?")),
             secret("@", ":\\\\?/\\\\?/[^\\s/:\"]{0,128}:(?!\\d{1,5}[/\"?,])([^\\s\"]{1,256})@"),
-            // A stored text can be cut before the host.
+            // A URL password in text that was truncated before the host.
             secret("://", "://[^\\s/:\"\\[]{0,128}:(?!\\d{1,5}(?!\\w)|[<{$%])([^\\s/@\"…]{1,256}+)(?:…|\\z)"),
             of(RedactionSpan.SECRET, "@", "://([\\w-]{20,256})@", value -> value.matches(".*\\d.*")),
             secret("@tcp|@unix", ":([^\\s:]{1,128})@(?:tcp|unix)\\("),
@@ -107,7 +110,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                     "UUDD",
                     "[A-Z]{2}\\d\\d(?<!\\w{5})(?: ?[A-Z\\d]{4}){2,7}(?: ?\\d[A-Z\\d]{0,2}|[A-Z]{1,3})?(?!\\w)",
                     SensitiveValuePattern::isIban),
-            // The first exception is the offset of a time zone.
+            // The first negative lookahead excludes time zone offsets.
             of(
                     "phone",
                     "+D|DDD-DDDD",
@@ -122,7 +125,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                             + "(\\+?\\(?\\d(?:[ .()/-]{0,2}\\d){6,14})",
                     _ -> true));
 
-    /** @param hints with bars between them */
+    /** @param hints the prefilter substrings, separated by {@code |} */
     private static SensitiveValuePattern of(String kind, String hints, String regex, Predicate<String> validator) {
         return new SensitiveValuePattern(kind, List.of(hints.split("\\|")), Pattern.compile(regex), validator);
     }
@@ -136,8 +139,9 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
     }
 
     /**
-     * The text in lower case, and then once more with D for each digit and U for each capital. LONG follows if it has 64 characters of
-     * base64 in a row, and COLONS if it has 7 colons with only hexadecimal digits between them.
+     * Builds the string that hints are matched against: the lower-case text, then a copy with D for each digit and U
+     * for each capital. Appends LONG for a run of 64 Base64 characters, and COLONS for 7 colons separated only by hex
+     * digits.
      */
     static String prefilterText(String text) {
         char[] charClasses = text.toCharArray();
@@ -182,14 +186,14 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
                 && value.chars().anyMatch(Character::isDigit);
     }
 
-    /** The machine itself and masks say nothing about a person, and much about an error. */
+    /** Excludes loopback, unspecified and netmask addresses, which identify nobody and help with debugging. */
     private static boolean isIpv4(String value) {
         return Stream.of("0.", "127.", "255.").noneMatch(value::startsWith)
                 && Stream.of(value.split("\\.")).allMatch(part -> Integer.parseInt(part) <= 255);
     }
 
     private static boolean isIpv6(String value) {
-        // Times, hardware addresses and names in C++ have the same characters.
+        // Exclude timestamps, MAC addresses and C++ names, which use the same characters.
         if (!IPV6.matcher(value).matches()) {
             return false;
         }
@@ -200,7 +204,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
         }
     }
 
-    /** The check of Luhn. */
+    /** Validates the Luhn checksum. */
     private static boolean isCard(String value) {
         String digits = value.replaceAll("\\D", "");
         int sum = 0;
@@ -211,7 +215,10 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
         return sum % 10 == 0;
     }
 
-    /** The check of ISO 13616. The expression can take a short word after the number for its last group. */
+    /**
+     * Validates the ISO 13616 mod-97 checksum. Retries without the last group, because the regex may include a
+     * following word.
+     */
     private static boolean isIban(String value) {
         String plain = value.replace(" ", "");
         int remainder = 0;

@@ -17,13 +17,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Replaces secrets and personal data with placeholders such as {@code [ip-2]}, in linear time. One instance serves one prompt or
- * document: it gives equal values equal placeholders. Redact a text before you cut it, because half a value is not recognized.
- * Confined to one thread.
+ * Replaces secrets and personal data with placeholders such as {@code [ip-2]}, in linear time. Use one instance per
+ * prompt or document, so that equal values get the same placeholder. Redact before truncating, because partial values
+ * may go undetected. Confined to one thread.
  */
 public final class TextRedactor {
 
-    /** Further values, and longer ones, get a placeholder without a number. */
+    /** Values beyond these count and length limits get an unnumbered placeholder. */
     private static final int VALUES_MAX = 10_000;
 
     private static final int VALUE_CHARS_MAX = 256;
@@ -48,7 +48,10 @@ public final class TextRedactor {
         return new RedactionSettings(personal, patterns);
     }
 
-    /** Also removes what {@link InvisibleCharacterFilter} does, because such a character can hide a secret from the search. */
+    /**
+     * Redacts a string. Applies {@link InvisibleCharacterFilter} first, because invisible characters could hide a
+     * secret.
+     */
     public String apply(String original) {
         String text = InvisibleCharacterFilter.strip(original);
         String prefilterText = SensitiveValuePattern.prefilterText(text);
@@ -60,15 +63,18 @@ public final class TextRedactor {
         return spans.isEmpty() ? text : replace(text, spans);
     }
 
-    /** A copy in which texts and names are redacted, and the values of fields with secret names are replaced as a whole. */
+    /**
+     * Returns a copy with all strings and field names redacted. Values of secret-named fields are replaced entirely.
+     */
     public JsonNode apply(JsonNode json) {
         int secretCountBefore = countsByKind.getOrDefault(RedactionSpan.SECRET, 0);
         JsonNode copy = redactedCopy(json);
-        // A secret can stand without its name before the text that names it, as in a template before its example.
+        // Run a second pass if secrets were found, because a value can appear before the text that identifies it as
+        // secret.
         return countsByKind.getOrDefault(RedactionSpan.SECRET, 0) == secretCountBefore ? copy : redactedCopy(json);
     }
 
-    /** Notes the secrets of a text that is not shown, so that they are replaced in texts that were derived from it. */
+    /** Learns the secrets in a text, so that they are also redacted in text derived from it. */
     public void learn(String original) {
         String text = InvisibleCharacterFilter.strip(original);
         var _ = findSecrets(text, SensitiveValuePattern.prefilterText(text));
@@ -97,7 +103,7 @@ public final class TextRedactor {
         return json.isTextual() ? TextNode.valueOf(apply(json.textValue())) : json;
     }
 
-    /** The value of a field that is kept apart from its name, such as an attribute of a record. */
+    /** Redacts a value whose field name is stored separately, such as a log attribute. */
     public String apply(String name, String value) {
         return redactField(InvisibleCharacterFilter.strip(name), TextNode.valueOf(value)).asText();
     }
@@ -114,9 +120,9 @@ public final class TextRedactor {
                 : redactedCopy(value);
     }
 
-    /** A secret that was found once is also replaced where nothing marks it, unless it is an ordinary word. */
+    /** Adds spans for unlabeled occurrences of previously found secrets, except ordinary words. */
     private void findKnownSecrets(String text, List<RedactionSpan> spans) {
-        // The numbers follow the order of the text.
+        // Assign placeholder numbers in text order.
         spans.sort(Comparator.comparingInt(RedactionSpan::start).thenComparingInt(span -> -span.end()));
         int end = 0;
         for (RedactionSpan span : spans) {
@@ -145,12 +151,12 @@ public final class TextRedactor {
                 }
             });
         } catch (SynapException e) {
-            // What could not be searched does not leave.
+            // Fail closed: redact the whole text if the regex exceeds its work limit.
             spans.add(new RedactionSpan(0, text.length(), kind));
         }
     }
 
-    /** Parts that overlap become one, of the kind of the first. */
+    /** Replaces the spans. Overlapping spans are merged and take the kind of the first. */
     private String replace(String text, List<RedactionSpan> spans) {
         spans.sort(Comparator.comparingInt(RedactionSpan::start));
         StringBuilder result = new StringBuilder();
@@ -161,7 +167,7 @@ public final class TextRedactor {
             int end = first.end();
             while (next < spans.size() && spans.get(next).start() < end) {
                 RedactionSpan other = spans.get(next++);
-                // The password of a URL looks like an address together with the host, which stays.
+                // In a URL, password@host looks like an email address. Keep the host.
                 boolean isHost = other.kind().equals("email") && text.startsWith("@", end);
                 end = isHost ? end : Math.max(end, other.end());
             }

@@ -1,4 +1,4 @@
-/** Takes secrets and personal data out of text that leaves the server. */
+/** Redacts secrets and personal data from text that leaves the server. */
 @NullMarked
 package io.synap.extension.redaction;
 

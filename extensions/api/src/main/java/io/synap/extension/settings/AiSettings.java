@@ -8,9 +8,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings for AI providers; the server's section {@code logs.ai} explains them. Immutable.
+ * The AI provider settings, documented in the {@code logs.ai} configuration section. Immutable.
  *
- * @param defaults the choices of a project that has made none
+ * @param defaults the provider fallback order for projects that have not configured one
  */
 public record AiSettings(
         List<Provider> providers,
@@ -29,7 +29,7 @@ public record AiSettings(
 
     private static final int CHOICES_MAX = 5;
 
-    /** The protocol of a provider, with its usual address. */
+    /** A provider API with its default base URL. */
     public enum Type {
         OPENAI("https://api.openai.com/v1"),
         ANTHROPIC("https://api.anthropic.com/v1"),
@@ -43,17 +43,17 @@ public record AiSettings(
             this.url = url;
         }
 
-        /** The environment variable with its key. {@link #COMPATIBLE} reads none. */
+        /** Returns the name of the API key's environment variable. Not used for {@link #COMPATIBLE}. */
         public String apiKeyVariable() {
             return name() + "_API_KEY";
         }
     }
 
     /**
-     * @param model empty if each choice must name one
-     * @param key empty if there is none, or if it is in {@code keyFile}
-     * @param inputPrice of a million tokens of {@code model}; NaN if it is not known, as is {@code outputPrice}
-     * @param dailyTokensMax of all its models; {@link Long#MAX_VALUE} for no limit
+     * @param model the default model, or empty if each choice must name one
+     * @param key the API key; empty if there is none or it is in {@code keyFile}
+     * @param inputPrice the price per million tokens of {@code model}; NaN if unknown, like {@code outputPrice}
+     * @param dailyTokensMax the daily limit across all models, or {@link Long#MAX_VALUE} for no limit
      */
     public record Provider(
             String name,
@@ -74,7 +74,7 @@ public record AiSettings(
             return usedModel.equals(model) && !Double.isNaN(cost) ? cost : null;
         }
 
-        /** Without the key. */
+        /** Returns only the name, so that the API key is never logged. */
         @Override
         public String toString() {
             return name;
@@ -87,17 +87,17 @@ public record AiSettings(
             return Optional.of("choose at most " + CHOICES_MAX + " providers, and each model once");
         }
         for (String choice : choices) {
-            Optional<Provider> found = providers.stream()
+            Optional<Provider> chosenProvider = providers.stream()
                     .filter(provider -> provider.name().equals(choice.split(":", 2)[0]))
                     .findFirst();
-            if (found.isEmpty()) {
+            if (chosenProvider.isEmpty()) {
                 return Optional.of("the server has no provider with this name; choose among " + providers
                         + ", or declare it in logs.ai.providers");
             }
-            // Gemini has the model in the path of the request.
-            String modelRegex = found.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
-            if (!found.get().modelOf(choice).matches(modelRegex)) {
-                return Optional.of("the model is missing or is no name of a model; write " + found.get() + ":MODEL");
+            // Gemini model names are restricted, because they become part of the URL path.
+            String modelRegex = chosenProvider.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
+            if (!chosenProvider.get().modelOf(choice).matches(modelRegex)) {
+                return Optional.of("the model is missing or is no name of a model; write " + chosenProvider.get() + ":MODEL");
             }
         }
         return Optional.empty();

@@ -3,10 +3,10 @@ package io.synap.extension.settings;
 import java.time.Duration;
 
 /**
- * The links that the server returns. Immutable.
+ * The settings for links that the server generates. Immutable.
  *
- * @param publicUrl at which people reach the server, without a slash at its end; empty if it is not set
+ * @param publicUrl the server's external base URL without a trailing slash, or empty
  * @param sharing whether share links can be created and opened
- * @param shareLifeMax the longest time for which a share link can be created
+ * @param shareLifeMax the maximum lifetime of a share link
  */
 public record PublicLinkSettings(String publicUrl, boolean sharing, Duration shareLifeMax) {}

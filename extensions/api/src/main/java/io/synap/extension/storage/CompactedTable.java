@@ -10,18 +10,18 @@ import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A table on a compacted room, which keeps the last event of each key. Immutable, thread-safe. */
+/** A key-value table backed by a compacted room, which retains the latest event per key. Immutable, thread-safe. */
 public final class CompactedTable extends RoomHandle {
     public CompactedTable(SynapClient client, String name) {
         super(client, name);
     }
 
-    /** The event that stores a value as JSON. */
+    /** Creates a keyed event with the value as JSON. */
     public static NewEvent<byte[]> row(String key, Object value) {
         return NewEvent.of(SnakeCaseJson.write(value)).key(key);
     }
 
-    /** The error of a write that is based on stale rows. */
+    /** Returns the error for a write that was fenced because it is based on stale rows. */
     public static SynapException leaderChanged() {
         return new SynapException(ErrorCode.OVERLOADED, "the leader has changed; try again");
     }
@@ -31,7 +31,7 @@ public final class CompactedTable extends RoomHandle {
         return new CompactedTable(client.durable(Durability.DISK), name());
     }
 
-    /** Idempotent. */
+    /** Creates the room if it does not exist. */
     public void create() {
         getOrCreate(RoomSettings.unchanged().compactByKey(true));
     }
@@ -41,7 +41,7 @@ public final class CompactedTable extends RoomHandle {
         return publish(row(key, value)).offset();
     }
 
-    /** The same with an event type. */
+    /** Adds or replaces a row with an event type, and returns its offset. */
     public long put(String type, String key, Object value) {
         return publish(row(key, value).type(type)).offset();
     }

@@ -1,8 +1,8 @@
 package io.synap.extension.storage;
 
-/** Whether rooms can keep their history on disk, and how large that disk is. Thread-safe. */
+/** Reports whether rooms can keep their history on disk, and the size of that disk. Thread-safe. */
 public interface ExtensionHistory {
-    /** False without persistence, and while a member of the cluster is too old. It can become true, but never false again. */
+    /** Returns false if persistence is off or a cluster member's version is too old. Once true, it stays true. */
     boolean isAvailable();
 
     /** The total size of the data folder's disk; 0 without persistence. */

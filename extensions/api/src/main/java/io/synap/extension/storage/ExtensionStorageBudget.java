@@ -2,9 +2,9 @@ package io.synap.extension.storage;
 
 /** The server's budget for the rooms and queues of logs, jobs and monitoring. Thread-safe. */
 public interface ExtensionStorageBudget {
-    /** For a process that is not the server. The server still refuses what exceeds its budget. */
+    /** An unlimited budget for use outside the server process. The server still enforces its own budget. */
     ExtensionStorageBudget UNKNOWN = _ -> Long.MAX_VALUE;
 
-    /** By how much the room or queue with this name may grow; not positive if it is full. */
+    /** Returns the remaining capacity of the named room or queue, which is zero or negative if it is full. */
     long freeBytes(String name);
 }

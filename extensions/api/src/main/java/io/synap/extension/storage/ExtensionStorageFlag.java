@@ -1,25 +1,33 @@
 package io.synap.extension.storage;
 
-/** A storage flag of an extension's room or queue. Without a trait it counts in the memory share for project data. */
+/**
+ * Controls how the server treats an extension's room or queue. By default, its memory is charged to the project data
+ * share.
+ */
 public enum ExtensionStorageFlag {
     /** If the room exists, the extensions start with the server. */
     ACTIVATES,
-    /** It contains secrets, so only administrators may read it. */
+    /** The room contains secrets, so only administrators may read it. */
     SECRET,
-    /** It has a decoded copy on the heap, which the budget also charges. */
+    /** The room has a decoded copy on the heap, which is also charged to the budget. */
     COPIED_TO_HEAP,
-    /** It counts in the share for unprocessed input. */
+    /** Memory is charged to the share for unprocessed input. */
     BACKLOG_SHARE,
-    /** It counts in the share for jobs, as do the queues below its name. */
+    /** Memory is charged to the job share, including that of queues with this name as their prefix. */
     JOB_SHARE,
-    /** It counts in the part of the data share for the state of workers. */
+    /** Memory is charged to the worker state portion of the data share. */
     STATE_SHARE,
-    /** Appends store the results of accepted work. They are admitted, because a refusal would keep the input in memory. */
+    /**
+     * Appends store the results of accepted work. They are admitted, because rejecting them would keep the input in
+     * memory.
+     */
     RESULTS,
-    /** As {@link #RESULTS}, but its creation is admitted too. */
+    /** Like {@link #RESULTS}, but creating the room is admitted too. */
     RESULTS_ON_DEMAND,
-    /** Its messages can report full memory. They may use half of the reserve for results, within their share. */
+    /** The queue can carry out-of-memory alerts, so it may use half of the results reserve, within its share. */
     URGENT_QUEUE,
-    /** The queue of a built-in job. The server consumes it, and it has a reserve while other jobs fill the share. */
+    /**
+     * The queue of a built-in job, consumed by the server. It has reserved capacity even if other jobs fill the share.
+     */
     BUILT_IN_QUEUE
 }

@@ -4,20 +4,20 @@ import java.util.function.UnaryOperator;
 
 /** The storage names of job types, so access control knows the server-consumed queues before jobs start. Stateless. */
 public final class JobStorageNames {
-    /** It has the job types, and exists from the first use of jobs on. */
+    /** The room that stores the job types. It is created when jobs are first used. */
     public static final String ROOM = ReservedNames.PREFIX + "jobs";
 
-    /** The name of a job queue is this and its type. */
+    /** The prefix of job queue names, followed by the job type. */
     public static final String PREFIX = ROOM + ":";
 
-    /** The handler of the types whose jobs the server posts to a URL. */
+    /** The handler name of job types that the server delivers by HTTP POST. */
     public static final String WEBHOOK = "webhook";
 
     private JobStorageNames() {}
 
-    /** @param stored returns the data of the event with a key in {@link #ROOM}; empty if there is none */
+    /** @param stored looks up the event data for a key in {@link #ROOM}, or returns an empty string */
     public static boolean isWebhook(String type, UnaryOperator<String> stored) {
-        // Quotes in the other texts of a type are escaped.
+        // A substring match is safe, because quotes inside other JSON strings are escaped.
         return stored.apply("type/" + type).contains("\"handler\":\"" + WEBHOOK + "\"");
     }
 }

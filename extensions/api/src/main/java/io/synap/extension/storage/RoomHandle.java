@@ -41,7 +41,7 @@ public sealed class RoomHandle permits CompactedTable {
         return name;
     }
 
-    /** The same room, whose writes return when they and all earlier writes of its shard are on disk. */
+    /** Returns a handle whose writes block until they and all earlier writes to the shard are on disk. */
     public RoomHandle durable() {
         return new RoomHandle(client.durable(Durability.DISK), name);
     }
@@ -51,7 +51,10 @@ public sealed class RoomHandle permits CompactedTable {
         return rooms.getOrCreate(name, settings);
     }
 
-    /** As {@link #getOrCreate(RoomSettings)}, with history on disk. That must be {@linkplain ExtensionHistory#isAvailable available}. */
+    /**
+     * Like {@link #getOrCreate(RoomSettings)}, with on-disk history, which must be
+     * {@linkplain ExtensionHistory#isAvailable available}.
+     */
     public boolean getOrCreate(RoomSettings settings, long memoryBytes) {
         return rooms.getOrCreate(name, settings, memoryBytes);
     }
@@ -76,7 +79,7 @@ public sealed class RoomHandle permits CompactedTable {
         return rooms.publish(name, event);
     }
 
-    /** Appends all events or none. */
+    /** Appends the events atomically. */
     public List<PublishedEvent> publishAll(List<NewEvent<byte[]>> events) {
         return rooms.publishAll(name, events);
     }
@@ -89,18 +92,18 @@ public sealed class RoomHandle permits CompactedTable {
         return rooms.read(name, options);
     }
 
-    /** An empty page if the room does not exist. */
+    /** Like {@link #read}, but returns an empty page if the room does not exist. */
     public EventPage<byte[]> readIfExists(ReadOptions options) {
         return StorageCalls.find(ErrorCode.ROOM_NOT_FOUND, () -> read(options))
                 .orElseGet(() -> new EventPage<>(List.of(), OptionalLong.empty(), false));
     }
 
-    /** The first event from a position on. */
+    /** Returns the first event at or after a position. */
     public Optional<RoomEvent<byte[]>> first(From from) {
         return read(ReadOptions.from(from).limit(1)).events().stream().findFirst();
     }
 
-    /** As {@link #first}, but it skips sealed events whose file is damaged or missing. The reads grow with the logarithm of their number. */
+    /** Like {@link #first}, but skips sealed events whose file is corrupt or missing, using exponential search. */
     public Optional<RoomEvent<byte[]>> firstReadable(long offset) {
         long unreadable = offset - 1;
         long step = 1;
@@ -127,12 +130,15 @@ public sealed class RoomHandle permits CompactedTable {
         return offset < info().nextOffset() ? first(From.offset(offset)) : Optional.empty();
     }
 
-    /** All events; none if the room does not exist. A key that is written meanwhile can appear again, and its last event counts. */
+    /**
+     * Streams all events, or none if the room does not exist. A concurrently written key can appear again; its last
+     * event wins.
+     */
     public Stream<RoomEvent<byte[]>> scan() {
         return scan(ReadOptions.from(From.first()).limit(PAGE_EVENTS), PAGE_EVENTS);
     }
 
-    /** As {@link #scan()}, from this first page on and in its direction. A page is on the heap as a whole. */
+    /** Like {@link #scan()}, with the start and direction of {@code first}. Holds one page on the heap at a time. */
     public Stream<RoomEvent<byte[]>> scan(ReadOptions first, int pageEvents) {
         return paged(this::readIfExists, first, pageEvents);
     }
@@ -161,7 +167,7 @@ public sealed class RoomHandle permits CompactedTable {
         return StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> remove(offset));
     }
 
-    /** Does not wait, so that many removals share one round trip. */
+    /** Removes an event without blocking, so that removals can be pipelined. */
     public CompletionStage<Void> removeAsync(long offset) {
         return rooms.async().remove(name, offset);
     }

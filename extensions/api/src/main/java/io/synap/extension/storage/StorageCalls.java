@@ -7,7 +7,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Expected errors and pagination of blocking calls on rooms and queues. Stateless. */
+/** Helpers for expected errors and pagination in blocking room and queue calls. Stateless. */
 public final class StorageCalls {
     private StorageCalls() {}
 
@@ -23,7 +23,7 @@ public final class StorageCalls {
         }
     }
 
-    /** Makes calls for which one error means that there is nothing to do. Returns false after that error. */
+    /** Runs the calls and returns false if they fail with the expected error. */
     public static boolean runIgnoring(ErrorCode expectedError, Runnable calls) {
         return find(expectedError, () -> {
                     calls.run();
@@ -32,7 +32,7 @@ public final class StorageCalls {
                 .isPresent();
     }
 
-    /** Reads each further page when it is needed, so one page is on the heap at a time. */
+    /** Streams pages lazily, so that only one is on the heap at a time. */
     public static <P> Stream<P> pages(P first, Function<P, Optional<P>> next) {
         return Stream.iterate(Optional.of(first), Optional::isPresent, page -> page.flatMap(next))
                 .map(Optional::orElseThrow);

@@ -12,7 +12,7 @@ public final class StreamIds {
         return Long.parseLong(id, id.indexOf('-') + 1, id.length(), 10);
     }
 
-    /** The least id after this one. */
+    /** Returns the smallest id greater than this one. */
     public static String next(String id) {
         return millis(id) + "-" + (sequence(id) + 1);
     }

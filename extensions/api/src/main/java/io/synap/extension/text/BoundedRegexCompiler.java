@@ -13,15 +13,16 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Compiles the regular expressions of one request, and limits their size together. RE2/J matches in linear time, but it writes
- * out repetitions such as <code>(a{1000}){1000}</code> without a limit. Compiling throws IllegalArgumentException for an
- * expression that is invalid or too large. Confined to one thread; what it makes is thread-safe.
+ * Compiles the regular expressions of one request and limits their total size. RE2/J matches in linear time, but
+ * expands repetitions such as <code>(a{1000}){1000}</code> without a limit. Compiling an invalid or oversized
+ * expression throws IllegalArgumentException. Confined to one thread; the resulting patterns and predicates are
+ * thread-safe.
  */
 public final class BoundedRegexCompiler {
-    /** The size of all expressions times the characters that one of them reads in a text: a few seconds at worst. */
+    /** The limit on total regex size times characters scanned per text, which amounts to a few seconds at worst. */
     public static final long WORK_MAX = 200_000_000;
 
-    /** Reading a character takes time even for the smallest expression. */
+    /** The minimum cost per character, however small the expression. */
     private static final int CHAR_COST_MIN = 50;
 
     private static final int GROUPS_MAX = 100;
@@ -68,7 +69,7 @@ public final class BoundedRegexCompiler {
         }
     }
 
-    /** Tests whether all of a text matches. A dot matches the end of a line too. */
+    /** Returns a predicate that matches the entire text. A dot also matches line terminators. */
     public Predicate<String> fullMatchPredicate(String regex) {
         if (regex.equals(".*") || regex.equals(".+")) {
             return regex.equals(".*") ? _ -> true : text -> !text.isEmpty();
@@ -81,7 +82,7 @@ public final class BoundedRegexCompiler {
         return text -> matcher(pattern, text).matches();
     }
 
-    /** Tests whether a part of a text matches. */
+    /** Returns a predicate that finds a match anywhere in the text. */
     public Predicate<String> partialMatchPredicate(String regex) {
         List<String> literals = literalAlternatives(regex);
         if (!literals.isEmpty() && literals.size() <= LITERALS_MAX) {
@@ -89,7 +90,7 @@ public final class BoundedRegexCompiler {
         }
         Pattern pattern = compile(regex);
         Predicate<String> regexMatch = text -> matcher(pattern, text).find();
-        // Grafana asks in this way for a text in any case.
+        // A fast path for the case-insensitive literal searches that Grafana sends.
         List<String> folded = regex.startsWith("(?i)") && isAscii(regex) ? literalAlternatives(regex.substring(4)) : List.of();
         if (folded.size() == 1) {
             String literal = folded.getFirst().toLowerCase(Locale.ROOT);
@@ -98,7 +99,10 @@ public final class BoundedRegexCompiler {
         return regexMatch;
     }
 
-    /** The alternatives of an expression such as {@code a|b\.c}; none if it has other operators. */
+    /**
+     * Returns the literals of an alternation such as {@code a|b\.c}, or an empty list if the regex uses other
+     * operators.
+     */
     public static List<String> literalAlternatives(String regex) {
         List<String> literals = new ArrayList<>();
         StringBuilder literal = new StringBuilder();
@@ -144,7 +148,7 @@ public final class BoundedRegexCompiler {
         return true;
     }
 
-    /** Counts the characters that are read. Each search is linear, but those for all matches of a text can be quadratic together. */
+    /** Enforces the work limit on character reads. One search is linear, but finding all matches can be quadratic. */
     private final class MeteredText implements CharSequence {
         private final String text;
         private long reads;

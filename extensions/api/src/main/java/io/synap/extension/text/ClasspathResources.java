@@ -10,7 +10,7 @@ import java.util.Objects;
 public final class ClasspathResources {
     private ClasspathResources() {}
 
-    /** Its lines end with line feeds, whatever the checkout has. */
+    /** Reads a resource with LF line endings, even from a CRLF checkout. */
     public static String text(Class<?> anchor, String name) {
         try (InputStream in = Objects.requireNonNull(anchor.getResourceAsStream(name), name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace("\r", "");

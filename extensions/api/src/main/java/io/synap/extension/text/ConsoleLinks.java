@@ -5,11 +5,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/** The paths of views in the console. Thread-safe. */
+/** Builds links to pages of the web console. Thread-safe. */
 public final class ConsoleLinks {
     private ConsoleLinks() {}
 
-    /** @param parameters names and values in turn; those with an empty value are left out */
+    /** @param parameters alternating names and values; pairs with an empty value are omitted */
     public static String page(String page, String... parameters) {
         StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
         for (int i = 0; i < parameters.length; i += 2) {
@@ -20,7 +20,7 @@ public final class ConsoleLinks {
         return "/#/" + page + query;
     }
 
-    /** A tab of a project. */
+    /** Returns the link to a tab of a log project. */
     public static String path(String project, String tab, String... parameters) {
         return page(
                 "logs",

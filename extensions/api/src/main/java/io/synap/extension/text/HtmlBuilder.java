@@ -26,7 +26,7 @@ public final class HtmlBuilder {
         return this;
     }
 
-    /** A template or a line of a log, with its variables marked. */
+    /** Appends a log line or pattern template as code, with its wildcards highlighted. */
     public HtmlBuilder code(String text) {
         String prefix = TextTruncation.truncate(text, CODE_CHARS_MAX);
         html.append("<code>")
@@ -52,7 +52,7 @@ public final class HtmlBuilder {
         return safe.toString();
     }
 
-    /** Such a character can make the text after it read backwards. */
+    /** Bidirectional control characters can reverse how the following text is displayed. */
     private static boolean isBidiControl(char character) {
         return (character >= 0x202a && character <= 0x202e) || (character >= 0x2066 && character <= 0x2069);
     }

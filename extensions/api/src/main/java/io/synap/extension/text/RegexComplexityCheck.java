@@ -5,9 +5,11 @@ import com.google.re2j.Pattern;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Finds the regular expressions that RE2/J cannot compile in bounded time and memory, before it sees them. Stateless. */
+/** Detects regular expressions that RE2/J cannot compile in bounded time and memory. Stateless. */
 final class RegexComplexityCheck {
-    /** A character counts one. An operator counts more, because RE2/J follows a chain of them by recursion. */
+    /**
+     * The size limit. A literal character costs 1; operators cost more, because RE2/J recurses through operator chains.
+     */
     static final int SIZE_MAX = 10_000;
 
     private static final int UNICODE_CLASS_SIZE = 50;
@@ -22,9 +24,11 @@ final class RegexComplexityCheck {
     private RegexComplexityCheck() {}
 
     /**
-     * RE2/J 1.8 never ends its search for the other cases of the letters U+1C80 to U+1C88, which Java knows and its tables do not.
+     * Guards against an infinite loop in RE2/J 1.8, whose case-folding tables lack U+1C80 to U+1C88 although Java maps
+     * them.
      *
-     * @throws IllegalArgumentException if the expression ignores case and has one of them, also within a range
+     * @throws IllegalArgumentException if a case-insensitive expression contains one of these letters, even in a
+     *     range
      */
     static void checkCaseFolding(String regex) {
         int index = IGNORES_CASE.matcher(regex).find() ? 0 : regex.length();
@@ -87,7 +91,7 @@ final class RegexComplexityCheck {
             } else if (character == ')' && !groupStarts.isEmpty()) {
                 operandSize = size + added - groupStarts.pop();
             } else if ("(*+?".indexOf(character) >= 0 || regex.startsWith("\\Q", index)) {
-                // A repetition after flags or an empty quotation applies to what is before them.
+                // A repetition after inline flags or an empty quoted literal applies to the preceding operand.
                 added = Math.max(added, end - index);
                 operandSize += added;
             } else {
@@ -99,7 +103,7 @@ final class RegexComplexityCheck {
         return size;
     }
 
-    /** The end of the character, escape, class or setting of flags that starts here. */
+    /** Returns the end of the character, escape, character class or inline flag group at {@code start}. */
     private static int itemEnd(String regex, int start) {
         if (regex.startsWith("\\Q", start)) {
             int end = regex.indexOf("\\E", start);

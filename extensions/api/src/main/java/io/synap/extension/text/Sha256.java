@@ -6,7 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HexFormat;
 
-/** SHA-256 as text. Stateless. */
+/** Computes SHA-256 digests as strings. Stateless. */
 public final class Sha256 {
     private Sha256() {}
 

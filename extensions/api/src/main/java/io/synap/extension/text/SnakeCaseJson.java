@@ -10,9 +10,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Records as JSON with names in snake case, as they are stored and shown. Thread-safe. */
+/** Serializes records as JSON with snake_case names, for storage and API replies. Thread-safe. */
 public final class SnakeCaseJson {
-    /** A later version can store more fields. */
+    /** Ignores unknown properties, for forward compatibility. */
     public static final ObjectMapper MAPPER = JsonMapper.builder()
             .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -24,12 +24,12 @@ public final class SnakeCaseJson {
         return MAPPER.createObjectNode();
     }
 
-    /** A record or a map as a tree. */
+    /** Converts a record or map to a JSON object. */
     public static ObjectNode object(Object value) {
         return MAPPER.valueToTree(value);
     }
 
-    /** Any value as a tree. A tree is not copied. */
+    /** Converts a value to a JSON tree. An existing tree is returned without copying. */
     public static JsonNode tree(Object value) {
         return value instanceof JsonNode json ? json : MAPPER.valueToTree(value);
     }
@@ -47,7 +47,7 @@ public final class SnakeCaseJson {
         return Sha256.hex(write(values));
     }
 
-    /** Reads what {@link #write} has stored. */
+    /** Deserializes the output of {@link #write}. */
     public static <T> T read(byte[] stored, Class<T> type) {
         try {
             return MAPPER.readValue(stored, type);
@@ -56,7 +56,7 @@ public final class SnakeCaseJson {
         }
     }
 
-    /** The same for a value that has JSON of a user, whose numbers must keep all their digits. */
+    /** Like {@link #read}, but preserves the exact digits of numbers, for user-supplied JSON. */
     public static <T> T readExactly(byte[] stored, Class<T> type) {
         try {
             return MAPPER.reader()

@@ -1,24 +1,24 @@
 package io.synap.extension.text;
 
-/** Limits the length of texts. Stateless. */
+/** Truncates strings. Stateless. */
 public final class TextTruncation {
     private static final int TEXT_BYTES_MAX = 240;
 
     private TextTruncation() {}
 
-    /** The start of a text. It never ends between the halves of a surrogate pair. */
+    /** Returns at most {@code charsMax} characters, without splitting a surrogate pair. */
     public static String truncate(String text, int charsMax) {
         return text.length() <= charsMax
                 ? text
                 : text.substring(0, Character.isHighSurrogate(text.charAt(charsMax - 1)) ? charsMax - 1 : charsMax);
     }
 
-    /** As {@link #truncate}, with an ellipsis after a text that was longer. */
+    /** Like {@link #truncate}, but appends an ellipsis if the text was truncated. */
     public static String abridge(String text, int charsMax) {
         return text.length() <= charsMax ? text : truncate(text, charsMax) + "…";
     }
 
-    /** The start of a text, without control characters. */
+    /** Abridges the text to one short line, replacing control characters with spaces. */
     public static String line(String text) {
         return line(text, TEXT_BYTES_MAX);
     }

@@ -1,8 +1,8 @@
 package io.synap.extension.tokenbudget;
 
 /**
- * Estimates how many tokens a text has for a language model. It has no vocabulary, so it counts common words too high rather than
- * rare ones too low. Thread-safe.
+ * Estimates the LLM token count of a text without a vocabulary. It overestimates common words so as not to
+ * underestimate rare ones. Thread-safe.
  */
 public final class LlmTokenEstimator {
     /** Costs are in tenths of a token. */
@@ -30,7 +30,7 @@ public final class LlmTokenEstimator {
         return (int) Math.min(Integer.MAX_VALUE, Math.ceilDiv(cost, TOKEN_COST));
     }
 
-    /** The longest start of a text that has at most so many tokens. It never ends between the halves of a surrogate pair. */
+    /** Returns the longest prefix with at most {@code tokensMax} tokens, without splitting a surrogate pair. */
     public static String prefix(String text, int tokensMax) {
         long cost = 0;
         int runIndex = 0;
@@ -44,7 +44,10 @@ public final class LlmTokenEstimator {
         return text;
     }
 
-    /** The text, or its start and a mark that says how much is missing. The mark alone has up to 12 tokens. */
+    /**
+     * Truncates a text that exceeds the limit, and appends the omitted character count. That marker takes up to 12
+     * tokens.
+     */
     public static String truncate(String text, int tokensMax) {
         if (prefix(text, tokensMax).length() == text.length()) {
             return text;
@@ -74,7 +77,7 @@ public final class LlmTokenEstimator {
         }
         if (isLetter(current)) {
             if (runIndex == 0) {
-                // A word often has the character before it in its first token.
+                // Tokenizers often merge the preceding separator into a word's first token.
                 return previous == ' ' ? 2 : previous == '_' || previous == '.' ? 6 : TOKEN_COST;
             }
             boolean isCommon = COMMON_SUCCESSORS[(previous | 0x20) - 'a'].indexOf(current | 0x20) >= 0;
@@ -84,7 +87,7 @@ public final class LlmTokenEstimator {
             boolean isJsonPunctuation = current == '"' ? ":,{[".indexOf(previous) >= 0 : previous == '"' && ":,}]".indexOf(current) >= 0;
             return isJsonPunctuation ? 1 : current == ' ' && previous == ' ' ? 3 : TOKEN_COST;
         }
-        // Each byte of UTF-8 can be a token. The small letters of Russian have tokens of their own.
+        // Assume one token per UTF-8 byte, except for lower-case Cyrillic letters, which have their own tokens.
         return TOKEN_COST * (current >= 0x430 && current < 0x450 ? 1 : current < 0x800 || Character.isSurrogate(current) ? 2 : 3);
     }
 

@@ -6,13 +6,13 @@ import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The level of detail that a reader wants. Immutable. */
+/** The detail tiers of a response for an LLM, with their size limits. Immutable. */
 public enum OutputDetailLevel implements LowerCaseEnum {
     MINIMAL(800, 80, 10),
     STANDARD(4000, 200, 40),
     FULL(10_000, 4000, 100);
 
-    /** In their order. */
+    /** The lower-case tier names in declaration order. */
     public static final List<String> TEXTS =
             Stream.of(values()).map(OutputDetailLevel::text).toList();
 
@@ -34,12 +34,12 @@ public enum OutputDetailLevel implements LowerCaseEnum {
         return values()[TEXTS.indexOf(text)];
     }
 
-    /** The budget of one answer. */
+    /** Returns the token budget of one response. */
     public int tokensMax() {
         return tokensMax;
     }
 
-    /** Longer texts in an answer are cut. */
+    /** Returns the token limit per string. Longer strings are truncated. */
     public int textTokensMax() {
         return textTokensMax;
     }

@@ -94,7 +94,7 @@ class ListQuerySchemaTest {
         order_by=level | adbc
         order_by=time_ms&offset=1&limit=2 | ab
         """)
-    void filtersAndOrders(String query, String expected) {
+    void queryReturnsMatchingRowsInRequestedOrder(String query, String expected) {
         assertThat(ids(answer(query, ROWS))).isEqualTo(expected);
     }
 
@@ -114,14 +114,14 @@ class ListQuerySchemaTest {
         cursor=bnVsbA | the cursor does not belong
         cursor=? | the cursor does not belong
         """, quoteCharacter = '"')
-    void wrongArgumentIsExplained(String query, String message) {
+    void invalidQueryParameterFailsWithDescriptiveMessage(String query, String message) {
         assertThatThrownBy(() -> answer(query, List.of()))
                 .isInstanceOf(SynapException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
-    void cursorContinuesAlsoIfItsRowIsGone() {
+    void paginationContinuesAfterCursorRowIsDeleted() {
         JsonNode first = answer("order_by=size&limit=1", ROWS);
         String cursor = "&cursor=" + first.at("/metadata/cursor").asText();
         JsonNode rest = answer("order_by=size" + cursor, List.of(ROWS.get(0), ROWS.get(2), ROWS.get(3)));
@@ -133,7 +133,7 @@ class ListQuerySchemaTest {
     }
 
     @Test
-    void laterRowWithTheSameIdCounts() {
+    void lastRowWinsForDuplicateIds() {
         List<Row> rows = new ArrayList<>(ROWS);
         rows.add(new Row("a", "", 50, 0, "info", ""));
         rows.add(new Row("d", "", 500, 0, "info", ""));

@@ -21,7 +21,7 @@ class EndpointNormalizerTest {
                 "ann%40example.com",
                 "deadbeef1"
             })
-    void idIsReplaced(String id) {
+    void idPathSegmentIsReplacedWithPlaceholder(String id) {
         assertThat(EndpointNormalizer.of("", "/users/" + id + "/cart")).isEqualTo("/users/:id/cart");
     }
 
@@ -40,7 +40,7 @@ class EndpointNormalizerTest {
                 "e2e-test-results",
                 "ec2DescribeInstances"
             })
-    void wordStays(String word) {
+    void nonIdPathSegmentIsUnchanged(String word) {
         assertThat(EndpointNormalizer.of("", "/" + word + "/")).isEqualTo("/" + word + "/");
     }
 
@@ -65,7 +65,7 @@ class EndpointNormalizerTest {
         "/a/:b?/c?d=e,/a/:b?/c",
         "/(?:a|b),/(?:a|b)"
     })
-    void templateLosesOnlyItsQuery(String template, String endpoint) {
+    void routeTemplateDropsQueryButKeepsOptionalParameters(String template, String endpoint) {
         assertThat(EndpointNormalizer.of(template, "/x")).isEqualTo(endpoint);
     }
 }

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Timeout;
 
 final class TextRedactorTest {
 
-    /** Lines as they are given, with what must go between « and », and its kind after a bar unless it is a secret. */
+    /**
+     * Input lines. Guillemets enclose the text that must be redacted; its kind follows a {@code |} and defaults to
+     * "secret".
+     */
     private static final String CASES = """
         login password=«hunter2» user=bob
         DB_PASSWORD=«p&ss;w0rd,x» started
@@ -96,7 +99,7 @@ final class TextRedactorTest {
     }
 
     @Test
-    void replacesExactlyWhatIsMarkedAndNothingOnASecondPass() {
+    void redactsExactlyTheExpectedSpansAndIsIdempotent() {
         SoftAssertions all = new SoftAssertions();
         // The tilde keeps scanners of repositories from taking the examples for keys.
         CASES.replace("~", "").lines().forEach(line -> {
@@ -118,19 +121,19 @@ final class TextRedactorTest {
     }
 
     @Test
-    void invisibleCharactersAndColoursHideNothing() {
+    void zeroWidthCharactersAndAnsiCodesDoNotBypassRedaction() {
         assertThat(redaction().apply("pass\u200bword=a \u001b[36mtoken\u001b[0m=b\u202e" + Character.toString(0xE0041)))
                 .isEqualTo("password=[secret-1] token=[secret-2]");
     }
 
     @Test
-    void valueCanBeOnTheNextLine() {
+    void redactsSecretOnTheLineAfterItsKey() {
         assertThat(redaction().apply("\"token\":\n  \"a\"\npassword: |\n  b\nuser: c"))
                 .isEqualTo("\"token\":\n  \"[secret-1]\"\npassword: [secret-2]\nuser: c");
     }
 
     @Test
-    void jsonKeepsItsForm() throws IOException {
+    void redactionPreservesJsonStructure() throws IOException {
         String given = """
             {"a": [{"db_password": 1234, "cookie": {"x": "y"}}], "tokens": 12, "10.0.0.1": "token=b"}\
             """;
@@ -140,24 +143,24 @@ final class TextRedactorTest {
     }
 
     @Test
-    void aSecretIsAlsoReplacedBeforeTheFieldThatNamesIt() throws IOException {
+    void secretValueIsAlsoRedactedInEarlierJsonFields() throws IOException {
         String given = "{\"template\": \"key kQzVxWy is old\", \"api_key\": \"kQzVxWy\"}";
         assertThat(redaction().apply(SnakeCaseJson.MAPPER.readTree(given)).toString())
                 .doesNotContain("kQzVxWy");
     }
 
     @Test
-    void operatorChoosesTheLevelAndAddsPatterns() {
+    void settingsCanDisablePiiRedactionAndAddCustomPatterns() {
         TextRedactor redaction =
                 new TextRedactor(TextRedactor.settings(false, Map.of("customer", "C-\\d+", "pin", "PIN (\\d+)")));
         assertThat(redaction.apply("C-17 at 10.0.0.1 PIN 1234 token=a"))
                 .isEqualTo("[customer-1] at 10.0.0.1 PIN [pin-1] token=[secret-1]");
     }
 
-    /** A search that takes quadratic time needs minutes for one of these. */
+    /** A quadratic-time scan would take minutes on any of these inputs. */
     @Test
     @Timeout(120)
-    void longRepetitionsEnd() {
+    void longRepetitiveInputIsRedactedWithinTimeout() {
         int chars = Integer.getInteger("synap.chars", 10_000);
         for (String piece : List.of(
                 "a",

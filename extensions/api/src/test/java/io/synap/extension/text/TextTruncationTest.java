@@ -6,13 +6,13 @@ import org.junit.jupiter.api.Test;
 
 class TextTruncationTest {
     @Test
-    void aCutNeverSplitsASurrogatePair() {
+    void truncationNeverSplitsASurrogatePair() {
         assertThat(TextTruncation.truncate("a😀b", 2)).isEqualTo("a");
         assertThat(TextTruncation.truncate("a😀b", 3)).isEqualTo("a😀");
     }
 
     @Test
-    void onlyALongerTextGetsAnEllipsis() {
+    void ellipsisIsAddedOnlyWhenTextIsTruncated() {
         assertThat(TextTruncation.abridge("a😀b", 2)).isEqualTo("a…");
         assertThat(TextTruncation.abridge("a😀b", 4)).isEqualTo("a😀b");
     }

@@ -48,7 +48,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void portionsOfAnyResultFitAndHaveEachRowOnce() {
+    void pagesOfRandomResultsFitTheBudgetAndCoverEachRowOnce() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int round = 0; round < 20; round++) {
@@ -77,7 +77,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void listsTakeTurnsAndTheFirstGetsMost() {
+    void listsShareTheBudgetAndFirstListGetsLargestShare() {
         JsonNode data = minimal(result(1000, 1000)).json().path("data");
 
         assertThat(data.path("total").asInt()).isEqualTo(7);
@@ -89,7 +89,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void whatIsCutWithinARowIsMarked() {
+    void truncatedStringsAndArraysShowOmittedCount() {
         ObjectNode result = SnakeCaseJson.MAPPER.createObjectNode();
         ObjectNode row = result.putArray("rows").addObject().put("text", "word ".repeat(1000));
         IntStream.range(0, 100).forEach(row.putArray("numbers")::add);
@@ -101,7 +101,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void aPageThatFitsInPartContinuesAfterItsLastRow() {
+    void truncatedPageReturnsCursorOfLastIncludedRow() {
         List<String> cursors = new ArrayList<>();
         IntStream.range(0, 1000).forEach(i -> cursors.add("after " + i));
 
@@ -114,7 +114,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void aCursorOfAChangedResultAndATinyBudgetAreRefused() {
+    void staleCursorAndTooSmallBudgetAreRejected() {
         String cursor = minimal(result(1000, 0)).json().path("cursor").asText();
 
         assertThatThrownBy(() -> TokenBudget.of(result(1001, 0), OutputDetailLevel.MINIMAL, 800, "", cursor))

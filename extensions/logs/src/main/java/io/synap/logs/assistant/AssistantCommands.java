@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands that explain and chat. Model output is only forwarded; nothing reads or executes it. Thread-safe. */
 public final class AssistantCommands {
-    /** Where the server-sent events of an answer go. */
+    /** Receives the server-sent events of a streamed answer. */
     private interface EventSink {
         void send(String type, JsonNode data) throws IOException;
     }
@@ -49,7 +49,7 @@ public final class AssistantCommands {
     private final KnowledgeSuggester knowledge;
     private @Nullable PromptCache promptCache;
 
-    /** Loads nothing. */
+    /** Creates the handlers without loading a model or library. */
     public AssistantCommands(
             LogProjectStore store, AiGateway ai, SemanticPatternSearch semanticSearch, KnowledgeSuggester knowledge) {
         this.store = store;
@@ -95,7 +95,7 @@ public final class AssistantCommands {
                 200, Map.of("Content-Type", EVENT_STREAM, "Cache-Control", "no-store"), out -> stream(parsedRequest, out));
     }
 
-    /** A failure before the first event is an ordinary error. */
+    /** Streams the answer as server-sent events. A failure before the first event becomes a regular error response. */
     private void stream(ParsedRequest parsedRequest, OutputStream out) throws IOException {
         AtomicBoolean hasBegun = new AtomicBoolean();
         EventSink sink = (type, data) -> {
@@ -117,7 +117,7 @@ public final class AssistantCommands {
         if (parsedRequest.mode().equals("off")) {
             return answerByRules(parsedRequest.query(), "", sink);
         }
-        // Without a provider no prompt is made. If one is kept, the call itself finds out.
+        // Skip building the prompt if there is no provider. With a cached prompt, leave that check to the gateway.
         if (parsedRequest.mode().equals("auto")
                 && !isPromptCached(parsedRequest.query())
                 && !ai.isAvailable(parsedRequest.query().project())) {
@@ -160,9 +160,9 @@ public final class AssistantCommands {
                 + " and choose it with PUT /api/v1/projects/" + query.project() + "/ai";
     }
 
-    /** @param reason why no model answers; empty if the caller wants none */
+    /** @param reason why no model was used, or empty if the caller disabled AI */
     private ObjectNode answerByRules(AssistantQuery query, String reason, @Nullable EventSink sink) throws IOException {
-        // A budget is refused alike with and without a model.
+        // Validate the token budget, so that the same requests are rejected with and without a model.
         var _ = AssistantPrompt.evidenceTokens(query, store.newRedactor());
         AssistantEvidence evidence = new AssistantEvidenceCollector(store, semanticSearch, knowledge, query).evidence();
         String notice = "No model has answered: " + reason + ". This answer comes from rules and the knowledge base.";

@@ -16,9 +16,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence on the subject of a query. Nothing in it is redacted yet. Immutable.
+ * The unredacted evidence for an assistant query. Immutable.
  *
- * @param focus the patterns that it is about, the most important first
+ * @param focus the relevant patterns, most important first
  */
 record AssistantEvidence(
         AnalysisPromptContext context,
@@ -28,7 +28,7 @@ record AssistantEvidence(
         List<BottleneckDetector.Bottleneck> bottlenecks,
         Choice choice) {
 
-    /** The reason for the focus, with its sentence for the reader. */
+    /** How the focus patterns were selected, with the sentence that introduces them in an answer. */
     enum Choice {
         ASKED(""),
         FITTING(" This comes closest to the question, by its words and their meaning:"),
@@ -45,8 +45,8 @@ record AssistantEvidence(
     }
 
     /**
-     * @param pattern has no id if it is a pasted entry, and no times if it is a rare one of an analysis
-     * @param finding the change that the pattern stands for; null if it is no part of an incident
+     * @param pattern has no id for a pasted entry, and no timestamps for a rare pattern of an analysis
+     * @param finding the incident change that the pattern represents, or null
      */
     record Item(
             AnalysisReport.TopPattern pattern,
@@ -61,7 +61,7 @@ record AssistantEvidence(
                 .toList();
     }
 
-    /** An answer's sources, as its fields. */
+    /** Returns the reply fields that cite the analysis, patterns and knowledge entries used. */
     ObjectNode sources() {
         ObjectNode json = SnakeCaseJson.object()
                 .put("analysis", context.analysis().map(CompletedAnalysis::id).orElse(null));

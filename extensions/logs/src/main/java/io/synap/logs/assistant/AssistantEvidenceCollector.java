@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers the evidence for one query. Confined to one thread, which may wait. */
+/** Collects the evidence for one assistant query. Confined to one thread, which may block. */
 final class AssistantEvidenceCollector {
 
     private static final int PROBLEMS_MAX = 5;
@@ -49,10 +49,10 @@ final class AssistantEvidenceCollector {
     private static final int QUESTIONS_MAX = 3;
     private static final int SEARCH_CHARS_MAX = 1000;
 
-    /** Of the similarity of the best match. */
+    /** A candidate needs at least this fraction of the best match's similarity. */
     private static final double SIMILARITY_SHARE_MIN = 0.6;
 
-    /** The share of the words of a question, or their synonyms, from which a pattern fits it as a whole. */
+    /** The fraction of a question's words or synonyms that a pattern must contain to be a full match. */
     private static final double WORDS_SHARE_MIN = 0.5;
 
     private static final Pattern PATTERN_ID = Pattern.compile("\\bp[0-9a-f]{16}\\b");
@@ -71,7 +71,7 @@ final class AssistantEvidenceCollector {
     private static final Pattern SUCCESS = Pattern.compile("(?i)\\bsucce");
     private static final Pattern WHY = Pattern.compile("(?i)\\b(?:why|fail|error|problem|wrong|cause)");
 
-    /** Words that questions about any subject have. */
+    /** Stop words that do not identify a question's subject. */
     private static final Pattern GENERIC_WORDS = Pattern.compile(
             "(?i)\\b(?:fix|solve|check|happen(?:s|ed|ing)?|explain|summar\\w+|overview|cause[sd]?|mean|should"
                     + "|first|next|logs|log(?! (?:in|on|out)\\b)|analysis|tell|more|please|worst|important|main"
@@ -102,7 +102,7 @@ final class AssistantEvidenceCollector {
                     : query.text().isEmpty() ? pattern(query.patternId()) : pastedPattern();
             return evidenceAbout(List.of(focusPattern), "", AssistantEvidence.Choice.ASKED);
         }
-        // A question such as "how do I fix it?" has the subject of an earlier one.
+        // A follow-up such as "how do I fix it?" inherits the subject of an earlier question.
         return query.messages().reversed().stream()
                 .filter(AiGateway.Message::fromUser)
                 .limit(QUESTIONS_MAX)
@@ -176,10 +176,10 @@ final class AssistantEvidenceCollector {
         double similarityMin = matches.isEmpty()
                 ? 0
                 : SIMILARITY_SHARE_MIN * matches.getFirst().similarity();
-        // A failed login has most words of a question about a successful one.
+        // Exclude errors for questions about success, because a failed login shares most words with a successful one.
         boolean wantsSuccess =
                 SUCCESS.matcher(question).find() && !WHY.matcher(question).find();
-        // Among good matches, errors come first; unless the question is about something else, which another one has.
+        // Rank errors first for questions about failures. Otherwise rank by word coverage first.
         Comparator<TopPattern> errorsFirst = Comparator.comparing(candidate -> candidate.category() == LogErrorCategory.NONE);
         Comparator<TopPattern> order = WHY.matcher(question).find()
                 ? errorsFirst
@@ -219,7 +219,7 @@ final class AssistantEvidenceCollector {
 
     private AssistantEvidence overview(AssistantEvidence.Choice choice) {
         List<TopPattern> problems = context.problems();
-        // A flood of warnings says as much as a further single error.
+        // Include the most frequent problems too, because a flood of warnings matters as much as another single error.
         Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(candidate -> -candidate.problems()));
         List<TopPattern> worst = Stream.concat(problems.stream().limit(SEVERE_MAX), frequent)
                 .distinct()
@@ -247,9 +247,9 @@ final class AssistantEvidenceCollector {
     }
 
     /**
-     * With the findings about these patterns.
+     * Builds the evidence for these patterns, with their findings.
      *
-     * @param question can ask for further findings; null asks for all kinds
+     * @param question its keywords can request additional findings; null requests all kinds
      */
     private AssistantEvidence evidenceAbout(
             List<TopPattern> patterns, @Nullable String question, AssistantEvidence.Choice choice) {
@@ -287,7 +287,7 @@ final class AssistantEvidenceCollector {
                 finding);
     }
 
-    /** The records of a change, which can be of another class than the rest of their pattern. */
+    /** Classifies the records of a change, which may differ in category from the rest of their pattern. */
     private TopPattern pattern(AnomalyFinding finding) {
         AnomalyFinding.Change change = Objects.requireNonNull(finding.change());
         String id = Objects.requireNonNullElse(finding.patternId(), "");
@@ -302,7 +302,7 @@ final class AssistantEvidenceCollector {
                         change.evidence()));
     }
 
-    /** As the analysis has it, or else as the project has. */
+    /** Looks up a pattern in the analysis, falling back to the project's current patterns. */
     private TopPattern pattern(String id) {
         return context.analysis()
                 .flatMap(analysis -> analysis.report().patterns().stream()
@@ -320,7 +320,7 @@ final class AssistantEvidenceCollector {
                 new StoredPatternReader(store.rooms(query.project())).getWithExample(id), classifier);
     }
 
-    /** The analysis has kept only its template, its count and its category. */
+    /** Reconstructs a rare pattern, for which the analysis stored only the template, count and category. */
     private TopPattern rarePattern(AnalysisComparisonInput.Item item) {
         LogEntryLevel level =
                 item.category().equals(LogErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
@@ -334,7 +334,7 @@ final class AssistantEvidenceCollector {
         ParsedLogEntry entry = new LogStreamParser("")
                 .parse(text.lines().map(RawLogLine::of).toList(), ZoneOffset.UTC, store.nowMillis())
                 .getFirst();
-        // The message is a part of the text, and can lack the name that marks a secret; so only the text is shown.
+        // Show only the full text, because the message alone may lack the field name that identifies a secret.
         String message = entry.message().lines().findFirst().orElse("");
         PatternClassification classification = classifier.classify(message, entry.level().text(), text);
         return AnalysisPromptContext.classified(summary("", "", 1, entry.level()), text, classification);

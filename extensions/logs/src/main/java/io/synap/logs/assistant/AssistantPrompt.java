@@ -22,13 +22,14 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * All that a model gets for a query. Equal evidence gives an equal prompt. Immutable.
+ * The complete LLM prompt for a query. It is deterministic for the same evidence. Immutable.
  *
- * <p>Whatever others have written is one line of JSON between two marks. JSON has no raw line ends, and the marks contain a hash of
- * that line, so no text in it can end the block. Earlier answers are in it too, because they quote logs.
+ * <p>To resist prompt injection, all untrusted content is one JSON line between two delimiters. JSON has no raw line
+ * breaks and the delimiters contain the line's hash, so the content cannot close the block. Earlier answers count as
+ * untrusted, because they quote logs.
  *
- * @param tokens of both texts, estimated
- * @param redacted how many values of each kind were replaced, also in evidence that did not fit
+ * @param tokens the estimated token count of both texts
+ * @param redacted the number of redacted values per kind, including evidence that did not fit
  */
 record AssistantPrompt(String system, String message, int tokens, Map<String, Integer> redacted) {
 
@@ -38,13 +39,13 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
     private static final String CHAT = resource("chat.txt");
     private static final int SYSTEM_TOKENS = LlmTokenEstimator.count(SYSTEM);
 
-    /** For the marks, the names of the parts, and the counts of what was left out. */
+    /** Tokens reserved for the delimiters, section names and omission counts. */
     private static final int FRAME_TOKENS = 150;
 
-    /** For one pattern. */
+    /** The minimum budget for one focus pattern. */
     private static final int FOCUS_TOKENS_MIN = 250;
 
-    /** Some servers of models read these as their own control tokens, also inside of a message. */
+    /** Matches text that some inference servers interpret as control tokens, even inside a message. */
     private static final Pattern CONTROL = Pattern.compile("<([^<>*\\s]{1,60}+)>|\\[(/?[A-Z_]{3,30}+)]");
 
     private static String resource(String name) {
@@ -76,10 +77,10 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
     static AssistantPrompt of(AssistantQuery query, AssistantEvidence evidence, int evidenceTokens, TextRedactor redactor) {
         DataBlock data = new DataBlock(evidenceTokens, redactor);
         if (!query.isNarrow()) {
-            // It comes first, so that its placeholders stay the same throughout a chat.
-            data.put("analysis", evidence.context().within(Math.max(TokenBudget.BUDGET_MIN, evidenceTokens / 2), redactor));
+            // Redact the analysis first, so that its placeholder numbers stay stable throughout a chat.
+            data.put("analysis", evidence.context().evidenceWithinBudget(Math.max(TokenBudget.BUDGET_MIN, evidenceTokens / 2), redactor));
         }
-        // The question can have grown since it was counted, by secrets that only the analysis marks.
+        // Count the question again, because secrets learned from the analysis can make its redacted form longer.
         String task = task(query, redactor);
         List<AiGateway.Message> earlier = query.messages().isEmpty()
                 ? List.of()
@@ -118,7 +119,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 SYSTEM, message, SYSTEM_TOKENS + LlmTokenEstimator.count(message), redactor.counts());
     }
 
-    /** The count of a pattern that can still grow is rounded, so that a further record does not miss the cache. */
+    /** Rounds a live pattern's count down to a power of ten, so that new records rarely cause a response cache miss. */
     private static ObjectNode focus(TopPattern pattern, boolean isLive) {
         ObjectNode json = SnakeCaseJson.object(pattern)
                 .retain("pattern_id", "template", "level", "example", "category", "severity");
@@ -135,10 +136,10 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
         return CONTROL.matcher(text).replaceAll("($1$2)");
     }
 
-    /** The block while it is filled. Confined to one thread. */
+    /** Builds the prompt's JSON data block within a token budget. Confined to one thread. */
     private static final class DataBlock {
 
-        /** Below this, a cut text is of no use. */
+        /** Strings truncated below this size are useless. */
         private static final int TEXT_TOKENS_MIN = 20;
 
         private final ObjectNode json = object();
@@ -155,7 +156,10 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
             remainingTokens -= LlmTokenEstimator.count(redacted.toString());
         }
 
-        /** Adds the first items that fit into a part of what is left, and says how many do not. */
+        /**
+         * Adds the leading items that fit into {@code 1/divisor} of the remaining budget, and records how many were
+         * omitted.
+         */
         <T> void add(String name, List<T> items, int divisor, Function<T, ObjectNode> view) {
             int sectionTokens = Math.max(remainingTokens / divisor, Math.min(remainingTokens, FOCUS_TOKENS_MIN));
             for (int i = 0; i < items.size(); i++) {
@@ -165,7 +169,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 int textTokens = rowTokens;
                 while (cost(row) > rowTokens && textTokens >= TEXT_TOKENS_MIN) {
                     textTokens = textTokens * 2 / 3;
-                    row = cut(untruncated, textTokens);
+                    row = truncateStrings(untruncated, textTokens);
                 }
                 if (cost(row) > sectionTokens) {
                     json.withObjectProperty("omitted").put(name, items.size() - i);
@@ -187,7 +191,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
             return LlmTokenEstimator.count(row.toString()) + 1;
         }
 
-        private static JsonNode cut(JsonNode row, int tokensMax) {
+        private static JsonNode truncateStrings(JsonNode row, int tokensMax) {
             ObjectNode copy = object();
             row.forEachEntry((name, value) -> copy.set(
                     name,

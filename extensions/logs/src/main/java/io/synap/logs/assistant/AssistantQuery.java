@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An explain or chat request. A text that is not given is empty. Immutable.
+ * An explain or chat request. Missing strings are empty. Immutable.
  *
- * @param text a pasted entry
- * @param messages of a chat; the last one is the question
- * @param budget of the prompt, in tokens
+ * @param text a pasted log entry
+ * @param messages the chat history, ending with the question
+ * @param budget the prompt's token budget
  */
 record AssistantQuery(
         String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
@@ -82,12 +82,12 @@ record AssistantQuery(
         return text;
     }
 
-    /** Whether it is about one pattern or entry, and not about a whole analysis. */
+    /** Whether the query targets one pattern or entry instead of a whole analysis. */
     boolean isNarrow() {
         return !patternId.isEmpty() || !text.isEmpty();
     }
 
-    /** Empty unless it is a chat. */
+    /** Returns the last chat message, or an empty string for an explain request. */
     String question() {
         return messages.isEmpty() ? "" : messages.getLast().text();
     }

@@ -11,17 +11,22 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Keeps the latest prompts while the rooms of their evidence are unchanged, so that a cached answer is found fast. Thread-safe. */
+/**
+ * Caches prompts until a room that holds their evidence changes, which speeds up response cache lookups. Thread-safe.
+ */
 final class PromptCache {
-    /** @param sources see {@link AssistantEvidence#sources}. Nobody changes them */
+    /** @param sources see {@link AssistantEvidence#sources}; must not be modified */
     record Prepared(AssistantPrompt prompt, ObjectNode sources) {}
 
-    /** @param state the version of the patterns; {@code versions} are those of the other rooms */
+    /**
+     * @param versions the versions of the analysis, classification and knowledge rooms
+     * @param state the version of the pattern state room
+     */
     private record CacheEntry(Prepared prepared, List<String> versions, String state) {}
 
     private static final int CHARS_MAX = 2 << 20;
 
-    /** For what changes no room, such as the deletion of the project of a public entry. */
+    /** The TTL covers changes that touch none of these rooms, such as deleting the project of a public entry. */
     private static final Duration AGE_MAX = Duration.ofMinutes(1);
 
     private final LogProjectStore store;
@@ -51,20 +56,20 @@ final class PromptCache {
         if (cached == null
                 || !cached.versions().equals(versions)
                 || (isLive(query, cached.prepared()) && !cached.state().equals(state))) {
-            // A prompt is made outside of the cache, whose lock would hold up others.
+            // Build the prompt outside the cache's lock, so that other requests are not blocked.
             cached = new CacheEntry(builder.get(), versions, state);
             cache.put(query, cached);
         }
         return cached.prepared();
     }
 
-    /** Whether further records change the prompt. They do not change an analysis. */
+    /** Whether the prompt depends on live patterns instead of an immutable analysis. */
     private static boolean isLive(AssistantQuery query, Prepared prepared) {
         return !prepared.sources().hasNonNull("analysis")
                 || (query.analysis().isEmpty() && !query.patternId().isEmpty());
     }
 
-    /** Empty if the room does not exist. */
+    /** Returns a token that changes with the room's content, or an empty string if the room does not exist. */
     private static String version(RoomHandle room) {
         return room.infoIfExists()
                 .map(info -> info.epoch() + " " + info.nextOffset() + " " + info.length())

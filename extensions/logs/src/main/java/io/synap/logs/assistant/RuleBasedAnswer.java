@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The answer of the rules and the knowledge base, as redacted text. Confined to one thread. */
+/** Builds a redacted answer from the rules and the knowledge base, without an LLM. Confined to one thread. */
 final class RuleBasedAnswer {
     private static final int OTHER_INCIDENTS_MAX = 3;
 
@@ -34,7 +34,7 @@ final class RuleBasedAnswer {
     private final AssistantEvidence evidence;
     private final TextRedactor redactor;
     private final StringBuilder text = new StringBuilder();
-    /** The advice already given, with its pattern's number. */
+    /** Maps advice and knowledge ids that were already printed to their item number. */
     private final Map<Object, Integer> alreadyPrinted = new HashMap<>();
 
     private RuleBasedAnswer(AssistantEvidence evidence, TextRedactor redactor) {
@@ -75,7 +75,7 @@ final class RuleBasedAnswer {
         }
     }
 
-    /** The largest incident need not be the one that the reader looks for. */
+    /** Also lists smaller incidents, because the user may not be asking about the largest. */
     private void appendOtherIncidents() {
         evidence.context().analysis().stream()
                 .flatMap(element -> element.report().anomalies().stream())
@@ -92,7 +92,7 @@ final class RuleBasedAnswer {
         return Objects.requireNonNull(finding.change());
     }
 
-    /** A silence ends only with the next record, which can come long after the repair. */
+    /** Returns the incident's end. Ignores secondary silences, whose next record can come long after recovery. */
     private static long endOf(List<AnomalyFinding> incident) {
         return incident.stream()
                 .filter(finding -> finding.kind() != Kind.SILENCE || finding.equals(incident.getFirst()))
@@ -117,7 +117,7 @@ final class RuleBasedAnswer {
         return (subject == null ? "" : redactedLine(subject) + " - ") + finding.title() + " in " + redactedLine(change.service());
     }
 
-    private void change(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
+    private void appendChange(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
         text.append("\n" + number + ". " + heading(finding))
                 .append("\nWhat happened: From " + time(finding.fromMs())
                         + (change.resolutionMs() > 1000
@@ -160,7 +160,7 @@ final class RuleBasedAnswer {
         long problems =
                 totals.classes().values().stream().mapToLong(count -> count).sum();
         return "The analysis " + analysis.id() + " has " + records(totals.records())
-                + (totals.firstMs() == null || totals.lastMs() == null ? "" : during(totals.firstMs(), totals.lastMs())) + ". "
+                + (totals.firstMs() == null || totals.lastMs() == null ? "" : formatTimeRange(totals.firstMs(), totals.lastMs())) + ". "
                 + (problems == 0
                         ? "None reports a problem."
                         : "Of those, " + problems + " report problems ("
@@ -172,11 +172,11 @@ final class RuleBasedAnswer {
                 + totals.limitsReached().stream().map(element -> " " + redactedLine(element)).collect(Collectors.joining());
     }
 
-    /** @param number in a list; 0 if it is alone */
+    /** @param number the item's list number, or 0 for a standalone item */
     private void appendItem(AssistantEvidence.Item item, int number) {
         AnomalyFinding finding = item.finding();
         if (finding != null && finding.change() != null) {
-            change(item, finding, finding.change(), number);
+            appendChange(item, finding, finding.change(), number);
             return;
         }
         TopPattern pattern = item.pattern();
@@ -194,7 +194,7 @@ final class RuleBasedAnswer {
                         pattern.level().equals(LogEntryLevel.UNKNOWN.text())
                                 ? ""
                                 : " with the level " + pattern.level())
-                .append(pattern.lastMs() == 0 ? "" : during(pattern.firstMs(), pattern.lastMs()))
+                .append(pattern.lastMs() == 0 ? "" : formatTimeRange(pattern.firstMs(), pattern.lastMs()))
                 .append(
                         isProblem
                                 ? ". Severity " + pattern.severity().text() + ", category "
@@ -228,7 +228,7 @@ final class RuleBasedAnswer {
         advice.checks().forEach(check -> appendDetail("- " + check));
     }
 
-    /** The words that have decided the category. Those that the redaction has removed are not named. */
+    /** Cites the rule and the words that determined the category, omitting words that were redacted. */
     private static String basis(TopPattern pattern, String redactedText) {
         if (pattern.category() == LogErrorCategory.NONE) {
             return "";
@@ -308,7 +308,7 @@ final class RuleBasedAnswer {
         return truncateToLine(redactor.apply(original));
     }
 
-    /** One line, so that a record cannot add a heading of its own. */
+    /** Keeps only the first line, so that log content cannot inject a heading. */
     private static String truncateToLine(String redacted) {
         return LlmTokenEstimator.truncate(redacted.lines().findFirst().orElse(""), LINE_TOKENS_MAX);
     }
@@ -317,7 +317,7 @@ final class RuleBasedAnswer {
         return count + (count == 1 ? " record" : " records");
     }
 
-    private static String during(long from, long to) {
+    private static String formatTimeRange(long from, long to) {
         return time(from).equals(time(to)) ? " at " + time(from) : " from " + time(from) + " to " + time(to);
     }
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The built-in advice for one kind of cause. Immutable.
  *
- * @param rules the ids of rules of the classifier, and categories
- * @param when a regular expression that the pattern or its example must contain; null for all
+ * @param rules the classification rule ids and categories that it applies to
+ * @param when a regex that the template or example must contain, or null to always apply
  */
 record TroubleshootingAdvice(List<String> rules, @Nullable String when, String cause, List<String> checks) {
 
@@ -31,11 +31,14 @@ record TroubleshootingAdvice(List<String> rules, @Nullable String when, String c
         }
     }
 
-    /** That of the strongest rule for its category, or else that of the category. */
+    /**
+     * Returns the advice for the strongest rule that supports the pattern's category, falling back to the category's
+     * advice.
+     */
     static TroubleshootingAdvice of(AnalysisReport.TopPattern pattern) {
         return pattern.evidence().stream()
-                .filter(each -> each.category() == pattern.category())
-                .flatMap(each -> find(each.rule(), pattern.template() + "\n" + pattern.example()))
+                .filter(evidence -> evidence.category() == pattern.category())
+                .flatMap(evidence -> find(evidence.rule(), pattern.template() + "\n" + pattern.example()))
                 .findFirst()
                 .or(() -> find(pattern.category().text(), "").findFirst())
                 .orElseThrow();
@@ -43,9 +46,9 @@ record TroubleshootingAdvice(List<String> rules, @Nullable String when, String c
 
     private static Stream<TroubleshootingAdvice> find(String rule, String words) {
         return ALL.stream()
-                .filter(each -> each.rules.contains(rule)
-                        && (each.when == null
-                                || Pattern.compile("(?i)" + each.when)
+                .filter(advice -> advice.rules.contains(rule)
+                        && (advice.when == null
+                                || Pattern.compile("(?i)" + advice.when)
                                         .matcher(words)
                                         .find()));
     }

@@ -29,7 +29,7 @@ public final class AiProviderDescriptors {
     public static final Field PROVIDERS = array(
             "providers",
             STRING,
-            "The providers in the order in which they are asked, each as NAME or NAME:MODEL. None turns AI off.");
+            "The providers in fallback order, each as NAME or NAME:MODEL. An empty list disables AI.");
     static final Field INPUT_TOKENS =
             integer("input_tokens", "As the provider has counted them; 0 if it has not said.");
     static final Field OUTPUT_TOKENS =
@@ -46,7 +46,7 @@ public final class AiProviderDescriptors {
             PROVIDER,
             string("state", "An open breaker refuses calls, and one that is half open admits one.")
                     .oneOf("closed", "open", "half_open"),
-            integer("failures", "The failed calls in a row."),
+            integer("failures", "The number of consecutive failures."),
             integer("retry_in_ms", "The time until an open breaker is half open."),
             string("last_error", "The last failure that has counted; empty if there was none."));
     private static final FieldSchema PROVIDER_CHOICE = FieldSchema.of(
@@ -93,7 +93,7 @@ public final class AiProviderDescriptors {
                     "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
             .returns(BREAKERS)
             .at(CommandRoute.get("/api/v1/circuit-breakers").listing("breakers"));
-    // The breakers and the cache are on the heap of one server, so changing them is no write.
+    // Breakers and the cache are node-local memory, so resetting them is not a write command.
     public static final CommandSpec RESET_BREAKERS = READING.admin(
                     "logs.reset_breakers", "Closes the circuit breaker of one AI provider, or all.")
             .takes(optional(PROVIDER))

@@ -51,7 +51,7 @@ public final class AssistantDescriptors {
     private static final FieldSchema CHAT_MESSAGE_TYPE = type(
             "ChatMessage",
             string("role", "The author of the message.").oneOf("user", "assistant"),
-            string("content", "Its text."));
+            string("content", "The text of the message."));
     private static final FieldSchema ASSISTANT_OPTIONS =
             optional(ANALYSIS, AI, BUDGET, ANSWER_TOKENS, FRESH, PREVIEW, STREAM);
     private static final FieldSchema ASSISTANT_REPLY = FieldSchema.of(
@@ -71,7 +71,7 @@ public final class AssistantDescriptors {
                             .orNull(),
                     flag("cached", "Whether the answer comes from the cache."),
                     flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the answer."),
-                    field("prompt", ASSISTANT_PROMPT_TYPE, "All that a model would get.")));
+                    field("prompt", ASSISTANT_PROMPT_TYPE, "The complete prompt that a model would receive.")));
     public static final Field MESSAGES = array(
             "messages", CHAT_MESSAGE_TYPE, "The conversation so far. Without message, its last one is the question.");
 

@@ -19,9 +19,9 @@ import io.synap.protocol.command.RedisCommandFlag;
 /** The commands and fields of the built-in benchmark. Immutable. */
 public final class BenchmarkDescriptors {
     public static final Field FAMILIES =
-            array("families", choice("kv", "queue", "stream", "pubsub"), "What is measured; by default all.");
+            array("families", choice("kv", "queue", "stream", "pubsub"), "The command families to benchmark; all by default.");
     public static final Field CLIENTS =
-            integer("clients", "The threads that call; 1 by default.").range(1, 8);
+            integer("clients", "The number of client threads; 1 by default.").range(1, 8);
     public static final Field VALUE_BYTES = integer(
                     "value_bytes", "The size of a value, a message or an event; 64 by default.")
             .range(1, 4096);
@@ -50,7 +50,7 @@ public final class BenchmarkDescriptors {
             "Benchmark",
             string("id", "The id of the run."),
             string("status", "The state of the run.").oneOf("running", "completed", "cancelled", "failed"),
-            integer("started_ms", "When it started."),
+            integer("started_ms", "The start time of the run."),
             FAMILIES,
             CLIENTS,
             VALUE_BYTES,

@@ -50,9 +50,9 @@ public final class ClassificationDescriptors {
             "ClassRule",
             ID,
             optional(
-                    string("category", "The category that it is for."),
-                    string("severity", "The severity that it is for.")),
-            integer("weight", "How much it counts, from 1 to 100."),
+                    string("category", "The category that the rule assigns."),
+                    string("severity", "The severity that the rule assigns.")),
+            integer("weight", "The weight of the rule, from 1 to 100."),
             flag("failure", "Whether its phrases show that a message without a level reports a failure."),
             flag("enabled", "False switches off the built-in rule with this id."),
             optional(

@@ -27,12 +27,12 @@ import io.synap.protocol.command.JsonType;
 /** The commands and fields of uploaded files. Immutable. */
 public final class FileUploadDescriptors {
     static final Field STATUS =
-            string("status", "How far the file is.").oneOf("receiving", "processing", "completed", "failed");
+            string("status", "The processing status of the file.").oneOf("receiving", "processing", "completed", "failed");
     static final Field ENDED_MS = integer("ended_ms", "When the upload ended.");
     public static final Field WAIT = flag("wait", "Reply when the file is mined, or with 202 after 60 seconds.");
 
     private static final Field WARNINGS =
-            array("warnings", JsonType.STRING, "What was not understood or is not stored, as sentences.");
+            array("warnings", JsonType.STRING, "Warnings about lines that were not parsed or are not stored.");
     private static final FieldSchema LOG_FILE_TYPE = type(
             "LogFile",
             ID,
@@ -42,7 +42,7 @@ public final class FileUploadDescriptors {
             optional(LogCommandFields.ERROR_TEXT),
             LogCommandFields.BYTES,
             LogCommandFields.LINES,
-            integer("lines_processed", "How many of them are mined."),
+            integer("lines_processed", "The number of lines mined so far."),
             ENTRIES,
             FORMATS,
             PROBLEMS,

@@ -23,16 +23,16 @@ import io.synap.protocol.command.FieldSchema;
 /** The commands and fields of the knowledge base. Immutable. */
 public final class KnowledgeDescriptors {
     public static final Field ID = string("id", "The id of the entry; for other projects, its public id.");
-    private static final Field TITLE = string("title", "One line that says what it is about.");
+    private static final Field TITLE = string("title", "A one-line summary of the problem.");
     public static final Field PATTERN_IDS =
             array("pattern_ids", STRING, "The patterns that it is about. Other projects do not see them.");
     public static final Field TEMPLATE =
             string("template", "The message that it is about, with <*> for its variables.");
     private static final Field EXAMPLE = string("example", "A message that it is about.");
-    private static final Field CAUSE = string("cause", "Why it happens.");
-    private static final Field SOLUTION = string("solution", "What to do.");
-    private static final Field TAGS = array("tags", STRING, "Words by which lists find it.");
-    private static final Field LINKS = array("links", STRING, "Addresses with http or https.");
+    private static final Field CAUSE = string("cause", "The cause of the problem.");
+    private static final Field SOLUTION = string("solution", "The solution to the problem.");
+    private static final Field TAGS = array("tags", STRING, "Tags for filtering lists.");
+    private static final Field LINKS = array("links", STRING, "HTTP or HTTPS URLs.");
     private static final Field VISIBILITY = string("visibility", "Whether it is private, or public for all projects.");
     private static final Field UPDATED_MS = integer("updated_ms", "The time of this version.");
     private static final Field UPDATED_BY =
@@ -78,7 +78,7 @@ public final class KnowledgeDescriptors {
     private static final FieldSchema KNOWLEDGE_CONTENT_TYPE = type("KnowledgeContent", ID, TITLE, CONTENT);
     private static final FieldSchema KNOWLEDGE_REASON_TYPE = type(
             "KnowledgeReason",
-            string("kind", "What has matched.").oneOf("pattern", "template", "words", "meaning", "feedback"),
+            string("kind", "The type of the match.").oneOf("pattern", "template", "words", "meaning", "feedback"),
             number("score", "The score that this alone gives; for feedback, what it adds."),
             string("detail", "The id of the pattern, the shared words, or a remark."));
     private static final FieldSchema KNOWLEDGE_SUGGESTION_TYPE = type(
@@ -124,7 +124,7 @@ public final class KnowledgeDescriptors {
             .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec UPDATE = SCOPED.configure(
-                    "logs.knowledge.update", "Changes those fields of an entry that are given.")
+                    "logs.knowledge.update", "Updates the given fields of an entry.")
             .takes(ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
             .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}"));
@@ -157,13 +157,13 @@ public final class KnowledgeDescriptors {
             .takes(optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
             .returns(
                     array("suggestions", KNOWLEDGE_SUGGESTION_TYPE, "The entries that fit, the best first."),
-                    string("encoder", "What compares meanings; empty if there are no entries."),
+                    string("encoder", "The embedding encoder; empty if there are no entries."),
                     integer("entries", "How many entries were searched."),
-                    integer("entries_without_vector", "How many of them the model could not compare yet."))
+                    integer("entries_without_vector", "The number of entries that have no model embedding yet."))
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge-suggestions"))
             .at(CommandRoute.post(PROJECT_PATH + "/knowledge-suggestions"));
     public static final CommandSpec EXPORT = SCOPED.read(
-                    "logs.knowledge.export", "Gives the entries in the form of an import.")
+                    "logs.knowledge.export", "Exports the entries in the import format.")
             .takes(optional(AFTER))
             .returns(ENTRIES, optional(NEXT))
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge-export").superseded());

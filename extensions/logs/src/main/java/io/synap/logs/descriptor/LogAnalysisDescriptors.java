@@ -34,7 +34,7 @@ import io.synap.protocol.command.JsonType;
 /** The commands and fields of analyses. Immutable. */
 public final class LogAnalysisDescriptors {
     private static final Field STATUS =
-            string("status", "How far the analysis is.").oneOf("queued", "running", "completed", "failed", "cancelled");
+            string("status", "The status of the analysis.").oneOf("queued", "running", "completed", "failed", "cancelled");
     private static final Field ERROR = string("error", "Why it has failed.").orNull();
     private static final Field ANALYSIS_ERRORS =
             integer("errors", "The number of records with the level error or fatal.");
@@ -49,10 +49,10 @@ public final class LogAnalysisDescriptors {
     public static final Field FILE = string("file", "The id of the uploaded file to analyse.");
     public static final Field ROOM =
             string("room", "The room whose events are analysed. The caller must be allowed to read it.");
-    public static final Field REFRESH = flag("refresh", "Calculate it also if the same result is stored.");
+    public static final Field REFRESH = flag("refresh", "Run the analysis even if a cached result exists.");
     public static final Field WAIT = flag("wait", "Reply when it has ended, or with 202 after 20 seconds.");
     public static final Field COUNT = flag("count", "Read all analyses, to find the total.");
-    public static final Field CANCEL_ONLY = flag("cancel_only", "Leave it as it is if it has ended.");
+    public static final Field CANCEL_ONLY = flag("cancel_only", "Only cancel; do not delete an analysis that has ended.");
     public static final Field EARLIER =
             string("earlier", "The id of the earlier analysis; by default the last completed one of the same kind.");
 
@@ -132,13 +132,13 @@ public final class LogAnalysisDescriptors {
                     LogFindingDescriptors.LOG_CORRELATION_TYPE,
                     "The 20 strongest correlations with a pattern of errors."),
             LogFindingDescriptors.BOTTLENECKS,
-            array("timeline", ANALYSIS_STEP_TYPE, "The steps of time that have records."));
+            array("timeline", ANALYSIS_STEP_TYPE, "The non-empty time buckets."));
     private static final FieldSchema ANALYSIS_TYPE = type(
             "Analysis",
             ID,
             PROJECT,
             NAME,
-            string("kind", "What it reads.").oneOf("file", "range", "room"),
+            string("kind", "The type of the input.").oneOf("file", "range", "room"),
             string("file", "The id of the file that it reads.").orNull(),
             string("room", "The room that it reads.").orNull(),
             map("filters", JsonType.ANY, "The filters of its request."),
@@ -152,7 +152,7 @@ public final class LogAnalysisDescriptors {
             integer("errors", "How many of them have the level error or fatal.").orNull(),
             integer("anomalies", "The number of anomalies.").orNull(),
             number("score", "The score of its quality.").orNull(),
-            optional(field("result", ANALYSIS_RESULT_TYPE, "What it has found.")));
+            optional(field("result", ANALYSIS_RESULT_TYPE, "The analysis report.")));
     private static final FieldSchema KEPT_ANALYSES_TYPE = type(
             "KeptAnalyses",
             ENTRY_COUNT,
@@ -162,10 +162,10 @@ public final class LogAnalysisDescriptors {
     private static final FieldSchema ANALYSIS_PAGE_TYPE = type(
             "AnalysisPage",
             LogCommandFields.PAGE_POSITION,
-            field("kept", KEPT_ANALYSES_TYPE, "What the project keeps, with deleted analyses."));
+            field("kept", KEPT_ANALYSES_TYPE, "The project's storage usage, including soft-deleted analyses."));
     private static final FieldSchema ANALYSIS_PERFORMANCE_TYPE = type(
             "AnalysisPerformance",
-            integer("queued_ms", "How long it has waited for its lines and its turn."),
+            integer("queued_ms", "The time spent queued or waiting for input."),
             integer("running_ms", "How long its last attempt has taken."),
             integer("attempts", "How often it was started."),
             integer("records_per_second", "The speed of its last attempt.").orNull(),

@@ -23,9 +23,9 @@ import io.synap.protocol.command.JsonType;
 /** The fields that several groups of commands on projects have in common. Immutable. */
 public final class LogCommandFields {
     static final Field CATEGORY =
-            string("category", "The category that it is for.").orNull();
+            string("category", "The assigned category.").orNull();
     static final Field SEVERITY =
-            string("severity", "The severity that it is for.").orNull();
+            string("severity", "The assigned severity.").orNull();
     static final Field EVICTED_PATTERNS = integer("evicted_patterns", "The number of patterns that were evicted.");
     static final Field PAGE_ROW_CURSORS =
             array("row_cursors", JsonType.STRING, "For each row, the cursor that continues after it.");
@@ -65,7 +65,7 @@ public final class LogCommandFields {
     public static final Field HARD = flag("hard", "Remove it with its data, instead of hiding it.");
     public static final Field WAS_DELETED = flag("deleted", "Whether it was deleted.");
     static final Field REMOVED = flag("removed", "Whether its data is removed.");
-    public static final Field COUNT = flag("count", "Search on after a full page, to find the total.");
+    public static final Field COUNT = flag("count", "Continue the scan after a full page to compute the total.");
 
     static final FieldSchema CLASS_EVIDENCE_TYPE = type(
             "ClassEvidence",
@@ -73,7 +73,7 @@ public final class LogCommandFields {
             CATEGORY,
             SEVERITY,
             string("matched", "The words that have matched."),
-            number("weight", "How much it counts."));
+            number("weight", "The weight of the evidence."));
     public static final FieldSchema PAGE_POSITION = FieldSchema.of(
             integer("limit", "The maximum number of items of this page."),
             OFFSET,
@@ -123,7 +123,7 @@ public final class LogCommandFields {
 
     private LogCommandFields() {}
 
-    /** The result of a list. */
+    /** Returns the schema of a paginated list reply. */
     public static FieldSchema pageOf(FieldSchema items, String description) {
         return FieldSchema.of(array("data", items, description), ERROR, METADATA);
     }

@@ -112,7 +112,7 @@ public final class LogFindingDescriptors {
             array("preceded_by", STRING, "Up to three rare records of the service just before it."));
     static final FieldSchema ANOMALY_FINDING_TYPE = type(
             "AnomalyFinding",
-            string("kind", "What is unusual.")
+            string("kind", "The anomaly type.")
                     .oneOf(
                             "new_pattern",
                             "frequency",
@@ -123,12 +123,12 @@ public final class LogFindingDescriptors {
                             "error_rate",
                             "status",
                             "latency"),
-            integer("from_ms", "Its start."),
-            integer("to_ms", "The first time after it."),
+            integer("from_ms", "The start time of the anomaly."),
+            integer("to_ms", "The exclusive end time of the anomaly."),
             SCORE,
-            number("observed", "What was seen. The kind gives the unit."),
-            number("expected", "What is usual."),
-            number("threshold", "The bound that was passed."),
+            number("observed", "The observed value. Its unit depends on the kind."),
+            number("expected", "The baseline value."),
+            number("threshold", "The threshold that was crossed."),
             EXPLANATION,
             string("record_id", "An example; for a silence, a record before it.")
                     .orNull(),
@@ -138,7 +138,7 @@ public final class LogFindingDescriptors {
             FINDING_SOURCE,
             string("session", "The name of the session.").orNull(),
             array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."),
-            optional(field("change", anyOf(CHANGE_TYPE, JsonType.NULL), "Its place in an incident.")));
+            optional(field("change", anyOf(CHANGE_TYPE, JsonType.NULL), "The incident details of the finding.")));
     static final FieldSchema PERCENTILES = FieldSchema.of(
             number("p50_ms", "A percentile, within 1 %."),
             number("p95_ms", "A percentile, within 1 %."),
@@ -166,14 +166,14 @@ public final class LogFindingDescriptors {
             number("share", "The total as a share of that of all durations."),
             PERCENTILES,
             number("max_ms", "The longest duration."),
-            field("trend", TREND_TYPE, "How it develops."),
-            array("change_points", CHANGE_POINT_TYPE, "Where its level changes."));
+            field("trend", TREND_TYPE, "The trend of the duration."),
+            array("change_points", CHANGE_POINT_TYPE, "The change points of the duration."));
     private static final FieldSchema CLOCK_SKEW_TYPE = type(
             "ClockSkew",
             integer("offset_ms", "How far the clock is ahead; null if the logs do not show it.")
                     .orNull(),
             integer("uncertainty_ms", "By how much the offset can be wrong.").orNull(),
-            string("method", "How it was found.").oneOf("reference", "shared_ids", "cross_correlation", "none"),
+            string("method", "The estimation method.").oneOf("reference", "shared_ids", "cross_correlation", "none"),
             integer("matches", "The number of ids or events that support it."),
             EXPLANATION);
     private static final FieldSchema CORRELATION_PARTY_TYPE =
@@ -186,7 +186,7 @@ public final class LogFindingDescriptors {
             integer("episodes", "The episodes of the first: its records after a pause of more than within_ms."),
             number("confidence", "The support as a share of the episodes."),
             number("expected", "The support that chance would give."),
-            number("lift", "The support as a multiple of that."),
+            number("lift", "The support divided by the expected support."),
             integer("lag_ms", "The median time from the first to the second."),
             integer("within_ms", "The longest such time that was counted."),
             string("direction", "Whether the order is nearly always the same.").oneOf("first_leads", "unclear"),
@@ -237,7 +237,7 @@ public final class LogFindingDescriptors {
             .takes(optional(FINDING_LIMIT), LogCommandFields.RECORD_SELECTION)
             .returns(
                     BOTTLENECKS,
-                    integer("series", "How many there are, also beyond the limit."),
+                    integer("series", "The number of series before the limit is applied."),
                     integer(
                             "omitted_durations",
                             "Durations that were not counted, because there were more than 500 series."),

@@ -54,7 +54,8 @@ public final class LogIngestDescriptors {
     public static final CommandSpec GELF = inBothScopes(
             SHIPPER.write("logs.gelf", "Adds lines to a project, with GELF.").takes(optional(PROJECT, SOURCE)),
             shipperRoute("/gelf"));
-    // A client that asks its base URL for the version needs one that is no other route: /elasticsearch.
+    // The /elasticsearch prefix gives clients that probe their base URL for the version a path that no other route
+    // uses.
     public static final CommandSpec BULK = SHIPPER.write(
                     "logs.bulk", "Adds lines to a project, with Elasticsearch's bulk API.")
             .takes(optional(PROJECT, SOURCE, INDEX))

@@ -122,7 +122,7 @@ public final class LogPatternDescriptors {
                     .orNull(),
             number(
                     "similarity",
-                    "Of its vector and that of the question: at most 1, and 0 if they have nothing in common."));
+                    "The embedding similarity to the question: at most 1, and 0 for unrelated texts."));
     private static final FieldSchema PATTERN_SUMMARY_TYPE = type("PatternSummary", PATTERN_HEADER, CLASSIFICATION);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
@@ -132,9 +132,9 @@ public final class LogPatternDescriptors {
             .takes(QUESTION, optional(PATTERN_LIMIT))
             .returns(
                     array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),
-                    string("encoder", "What has made the vectors: built-in, or the name of a model."),
+                    string("encoder", "The embedding encoder: built-in, or the name of a model."),
                     integer("patterns", "The number of patterns that were searched."),
-                    integer("patterns_without_vector", "How many of them could only be found by their words."),
+                    integer("patterns_without_vector", "The number of patterns without an embedding, which only keyword search can find."),
                     flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
             .at(CommandRoute.get(PROJECT_PATH + "/pattern-search"));
     public static final CommandSpec LIST_PATTERNS = ALL.read(
@@ -166,13 +166,13 @@ public final class LogPatternDescriptors {
             .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.patch(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec MERGE_PATTERNS = ALL.configure(
-                    "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
+                    "logs.merge_patterns", "Merges several patterns into one, with the id of the first.")
             .takes(IDS)
             .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.post(PROJECT_PATH + "/patterns/merge"));
     public static final CommandSpec SPLIT_PATTERN = ALL.configure(
                     "logs.split_pattern",
-                    "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
+                    "Splits a pattern by the values of a variable. Without a variable, it undoes a merge.")
             .takes(ID, optional(VARIABLE))
             .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.post(PROJECT_PATH + "/patterns/{id}/split"));

@@ -75,7 +75,7 @@ public final class LogProjectDescriptors {
             BYTES,
             optional(integer("sealed_bytes", "How many of these bytes are on disk.")),
             integer("oldest_ms", "When the oldest batch was stored.").orNull());
-    static final Field RECORDS = field("records", STORED_RECORDS_TYPE, "What is stored.");
+    static final Field RECORDS = field("records", STORED_RECORDS_TYPE, "The storage usage of the records.");
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
@@ -96,7 +96,7 @@ public final class LogProjectDescriptors {
             .returns(PROJECT_TYPE)
             .at(CommandRoute.get(PROJECT_PATH));
     public static final CommandSpec UPDATE_PROJECT = SCOPED.configure(
-                    "logs.update_project", "Changes those settings of a project that are given.")
+                    "logs.update_project", "Updates the given settings of a project.")
             .takes(optional(SETTINGS))
             .returns(PROJECT_TYPE)
             .at(CommandRoute.put(PROJECT_PATH));
@@ -118,7 +118,7 @@ public final class LogProjectDescriptors {
                     PATTERNS,
                     LogCommandFields.EVICTED_PATTERNS,
                     flag("remining", "Whether the records are being remined."),
-                    field("backlog", BACKLOG_TYPE, "What is accepted and not yet processed."),
+                    field("backlog", BACKLOG_TYPE, "The input that is accepted but not yet processed."),
                     RECORDS,
                     integer("source_count", "The number of sources and files."),
                     array("sources", SOURCE_COUNTS_TYPE, "The 1,000 sources and files that were active last."))

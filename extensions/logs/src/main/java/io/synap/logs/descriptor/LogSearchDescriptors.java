@@ -40,7 +40,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 /** The commands and fields of records, searches and the live tail. Immutable. */
 public final class LogSearchDescriptors {
     public static final Field DESCRIPTION =
-            string("description", "What it finds.").range(0, 1000);
+            string("description", "A description of the saved search.").range(0, 1000);
     public static final Field QUERY = map("query", JsonType.ANY, "The arguments of a search, with its filters.");
     public static final Field Q = string(
                     "q", "Words, phrases in quotes, start*, field:value, OR, NOT and parentheses; or a question.")
@@ -68,7 +68,7 @@ public final class LogSearchDescriptors {
             type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, LogCommandFields.CREATED_MS, UPDATED_MS);
     private static final FieldSchema INDEX_LAG_TYPE = type(
             "IndexLag",
-            string("state", "What the index of this node does.").oneOf("starting", "ready", "rebuilding", "paused"),
+            string("state", "The state of this node's index.").oneOf("starting", "ready", "rebuilding", "paused"),
             string("reason", "Why it is not ready.").orNull(),
             integer("behind_batches", "Batches of up to 500 records that are not indexed."),
             integer("behind_ms", "For how long the oldest of them has waited."));
@@ -76,7 +76,7 @@ public final class LogSearchDescriptors {
             "HistogramBucket",
             integer("start_ms", "The start of the step."),
             integer("count", "The number of its records."),
-            map("counts", JsonType.INTEGER, "Their number for each of the groups that has some."));
+            map("counts", JsonType.INTEGER, "The record count of each non-empty group."));
     private static final FieldSchema LOG_RECORD_TYPE = type(
             "LogRecord",
             ID,
@@ -173,7 +173,7 @@ public final class LogSearchDescriptors {
                     integer("node_bytes", "The size of the index, for all projects."),
                     optional(
                             integer("rebuilt_ms", "When the last rebuild since the start of the server began."),
-                            string("rebuilt_reason", "Why that was.")))
+                            string("rebuilt_reason", "The reason for the last rebuild.")))
             .at(CommandRoute.get(PROJECT_PATH + "/search/index"));
     public static final CommandSpec CREATE_SEARCH = SCOPED.configure("logs.create_search", "Saves a search.")
             .takes(ID, optional(NAME, DESCRIPTION), QUERY)

@@ -34,7 +34,7 @@ public final class LogSourceDescriptors {
     public static final Field URL = string("url", "For http: the address to poll.");
     public static final Field HEADERS = map("headers", STRING, "For http: the headers of each request.");
     public static final Field INTERVAL_MS = integer("interval_ms", "For command and http: the interval between runs.");
-    private static final Field STATE = string("state", "What the source does.").oneOf("running", "stopped", "failing");
+    private static final Field STATE = string("state", "The state of the source.").oneOf("running", "stopped", "failing");
 
     public static final FieldSchema TYPE_SETTINGS =
             optional(PORT, PROTOCOL, PATH, FROM, COMMAND, URL, HEADERS, INTERVAL_MS);
@@ -48,7 +48,7 @@ public final class LogSourceDescriptors {
             STATE,
             optional(
                     string("reason", "Why it fails, or what it waits for."),
-                    integer("retries", "The failed attempts in a row."),
+                    integer("retries", "The number of consecutive failed attempts."),
                     integer("retry_ms", "The time of the next attempt.")),
             LogCommandFields.CREATED_MS,
             optional(LogCommandFields.DELETED_MS),

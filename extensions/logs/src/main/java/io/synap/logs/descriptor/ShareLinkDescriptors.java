@@ -29,15 +29,15 @@ public final class ShareLinkDescriptors {
     private static final Field STATUS =
             string("status", "Whether it has ended, and why.").oneOf("active", "expired", "used_up", "revoked");
     public static final Field REDACT = flag("redact", "Whether secrets and personal data are hidden; true by default.");
-    private static final Field VIEWS = integer("views", "How often it has shown the report.");
+    private static final Field VIEWS = integer("views", "The number of views.");
     private static final Field CREATED_BY = string("created_by", "The user name of its creator.");
     private static final Field EXPIRES_MS = integer("expires_ms", "When it expires.");
     public static final Field EXPIRES_IN_MS = integer(
-                    "expires_in_ms", "How long it works; 7 days by default, and at most logs.share_days_max.")
+                    "expires_in_ms", "The lifetime of the link; 7 days by default, and at most logs.share_days_max.")
             .atLeast(1);
     public static final Field PASSWORD =
             string("password", "A password that viewers must send.").range(8, 1024);
-    public static final Field MAX_VIEWS = integer("max_views", "How often it shows the report; no limit by default.")
+    public static final Field MAX_VIEWS = integer("max_views", "The maximum number of views; no limit by default.")
             .range(1, 1_000_000);
     public static final Field TOKEN = string("token", "The secret part of the link.");
     public static final Field FORMAT =
@@ -53,11 +53,11 @@ public final class ShareLinkDescriptors {
             flag("has_password", "Whether viewers must send a password."),
             REDACT,
             VIEWS,
-            integer("max_views", "How often it shows the report.").orNull(),
+            integer("max_views", "The maximum number of views.").orNull(),
             CREATED_BY,
             CREATED_MS,
             EXPIRES_MS,
-            integer("viewed_ms", "When it has shown the report for the last time.")
+            integer("viewed_ms", "The time of the last view.")
                     .orNull(),
             integer("revoked_ms", "When it was revoked.").orNull());
 
@@ -79,7 +79,7 @@ public final class ShareLinkDescriptors {
             .takes(filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS), LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(SHARE_LINK_TYPE, "The links."))
             .at(CommandRoute.get(PROJECT_PATH + "/share"));
-    public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Ends a share link.")
+    public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Revokes a share link.")
             .takes(ID)
             .returns(SHARE_LINK_TYPE)
             .at(CommandRoute.delete(PROJECT_PATH + "/share/{id}"));

@@ -30,7 +30,7 @@ public final class TicketDescriptors {
     public static final Field SEVERITY =
             string("severity", "How urgent it is. The default is medium.").oneOf("low", "medium", "high", "critical");
     public static final Field STATUS =
-            string("status", "How far it is.").oneOf("open", "in_progress", "resolved", "closed");
+            string("status", "The status of the ticket.").oneOf("open", "in_progress", "resolved", "closed");
     public static final Field ANALYSIS = string("analysis", "The id of a completed analysis; empty if none is linked.");
     public static final Field PATTERNS = array("patterns", JsonType.STRING, "The ids of up to 10 patterns.");
     private static final Field AUTHOR =
@@ -54,7 +54,7 @@ public final class TicketDescriptors {
     private static final FieldSchema TICKET_TYPE = type(
             "Ticket",
             TICKET_HEADER,
-            string("link", "Its address in the console."),
+            string("link", "The URL of the ticket in the console."),
             optional(map(
                     "evidence",
                     JsonType.ANY,

@@ -1,7 +1,7 @@
 package io.synap.logs.export;
 
 import static io.synap.extension.text.HtmlBuilder.text;
-import static io.synap.logs.export.ReportValueFormat.capital;
+import static io.synap.logs.export.ReportValueFormat.capitalize;
 import static io.synap.logs.export.ReportValueFormat.count;
 import static io.synap.logs.export.ReportValueFormat.duration;
 import static io.synap.logs.export.ReportValueFormat.percent;
@@ -24,11 +24,11 @@ import java.util.stream.Collectors;
 /** Renders an analysis report as a self-contained HTML page without scripts. Confined to one thread. */
 final class AnalysisHtmlReport {
     private static final String STYLE = ClasspathResources.text(HtmlBuilder.class, "report.css");
-    /** The empty icon keeps a browser from asking for one. */
+    /** The Content-Security-Policy. It allows data images for the empty favicon, which prevents a favicon request. */
     static final String POLICY = "default-src 'none'; style-src " + Sha256.cspSource(STYLE)
             + "; img-src data:; base-uri 'none'; form-action 'none'";
 
-    /** The rest of a long list is folded. */
+    /** The number of items shown before the rest of a long list is collapsed. */
     private static final int OPEN_ITEMS = 6;
 
     private static final int LEADING_CHANGES = 3;
@@ -40,8 +40,8 @@ final class AnalysisHtmlReport {
     private final HtmlBuilder html = new HtmlBuilder();
 
     /**
-     * @param document has all texts of logs and users, which can be redacted
-     * @param report is only for numbers and for the server's own words
+     * @param document the source of all log and user text, possibly redacted
+     * @param report used only for numbers and server-generated text
      */
     AnalysisHtmlReport(JsonNode document, AnalysisReport report, String zone) {
         this.document = document;
@@ -73,13 +73,13 @@ final class AnalysisHtmlReport {
             html.add("<span>{} ({})</span>", valueFormat.span(summary.firstMs(), summary.lastMs()), valueFormat.zone());
         }
         html.add("</p></header>\n<main>");
-        notices();
+        renderNotices();
         if (summary.records() > 0) {
-            incident();
-            overview();
-            findings();
+            renderIncident();
+            renderOverview();
+            renderFindings();
         }
-        about();
+        renderAbout();
         return html.add(
                         "</main>\n<footer>Made by Synap on {} ({}) from the analysis {}.</footer></body></html>\n",
                         valueFormat.time(document.path("exported_ms").asLong()),
@@ -92,45 +92,45 @@ final class AnalysisHtmlReport {
         return document.path("result").path(name).valueStream().toList();
     }
 
-    private void notices() {
+    private void renderNotices() {
         if (summary.records() == 0) {
-            notice("No records.", "The analysis has found none in its range and with its filters.");
+            renderNotice("No records.", "The analysis has found none in its range and with its filters.");
         }
         if (summary.partial() != null) {
-            notice("This result is partial.", capital(text(document.at("/result/summary"), "partial")) + ".");
+            renderNotice("This result is partial.", capitalize(text(document.at("/result/summary"), "partial")) + ".");
         }
-        document.at("/result/summary/limits_reached").forEach(each -> notice("Note.", each.asText()));
+        document.at("/result/summary/limits_reached").forEach(row -> renderNotice("Note.", row.asText()));
         long missing = document.path("records_missing").asLong();
         if (missing > 0) {
-            notice(
+            renderNotice(
                     "Records have expired.",
                     count(missing) + " of the " + count(summary.records(), "record")
                             + " are no longer stored. This report was calculated with all of them.");
         }
     }
 
-    private void notice(String title, String text) {
+    private void renderNotice(String title, String text) {
         html.add("<p class=\"notice\" role=\"note\"><strong>{}</strong> {}</p>", title, text);
     }
 
-    private void incident() {
+    private void renderIncident() {
         List<JsonNode> changes = list("anomalies").stream()
-                .filter(each -> each.at("/change/incident").asInt() == 1)
+                .filter(row -> row.at("/change/incident").asInt() == 1)
                 .limit(LEADING_CHANGES)
                 .toList();
         if (!changes.isEmpty()) {
-            section(
+            renderSection(
                     "What changed",
                     "An incident began on "
                             + valueFormat.time(
                                     changes.getFirst().at("/change/began_ms").asLong())
                             + ". The probable cause comes first.",
                     changes,
-                    this::anomaly);
+                    this::renderAnomaly);
         }
     }
 
-    private void anomaly(JsonNode anomaly) {
+    private void renderAnomaly(JsonNode anomaly) {
         new ReportItemRenderer(html, document, report, valueFormat)
                 .anomaly(
                         anomaly,
@@ -139,18 +139,18 @@ final class AnalysisHtmlReport {
                                 .title());
     }
 
-    private void overview() {
+    private void renderOverview() {
         html.add("<dl class=\"tiles\">");
-        tile("Records", summary.records(), "in " + count(summary.lines(), "line"), "");
-        tile(
+        renderTile("Records", summary.records(), "in " + count(summary.lines(), "line"), "");
+        renderTile(
                 "Errors",
                 summary.errors(),
                 percent(summary.errors() / (double) summary.records()) + " of the records",
                 "error");
-        tile("Patterns", summary.patterns(), "kinds of message", "");
-        tile("Anomalies", summary.anomalies(), "and " + count(summary.correlations(), "correlation"), "warn");
+        renderTile("Patterns", summary.patterns(), "kinds of message", "");
+        renderTile("Anomalies", summary.anomalies(), "and " + count(summary.correlations(), "correlation"), "warn");
         html.add("</dl>\n");
-        brief();
+        renderSummary();
         html.add("<section class=\"whole\"><h2>Timeline</h2>");
         SvgCharts.timeline(html, report.timeline(), report.anomalies(), valueFormat);
         html.add("</section>\n<div class=\"pair\"><section class=\"whole\"><h2>Levels</h2>");
@@ -175,7 +175,7 @@ final class AnalysisHtmlReport {
         html.add("</section></div>\n");
     }
 
-    private void tile(String name, long value, String note, String kind) {
+    private void renderTile(String name, long value, String note, String kind) {
         html.add(
                 "<div><dt>{}</dt><dd class=\"value {}\">{}</dd><dd>{}</dd></div>",
                 name,
@@ -184,128 +184,128 @@ final class AnalysisHtmlReport {
                 note);
     }
 
-    /** The most severe first, and then the most frequent. */
+    /** Returns the error patterns, ordered by severity and then by frequency. */
     private List<JsonNode> problems() {
         return list("patterns").stream()
-                .filter(each -> !text(each, "category").equals("none"))
-                .sorted(Comparator.comparingInt(each -> -LogErrorSeverity.TEXTS.indexOf(text(each, "severity"))))
+                .filter(row -> !text(row, "category").equals("none"))
+                .sorted(Comparator.comparingInt(row -> -LogErrorSeverity.TEXTS.indexOf(text(row, "severity"))))
                 .toList();
     }
 
-    private void brief() {
+    private void renderSummary() {
         html.add("<section class=\"whole\"><h2>In brief</h2><dl class=\"about\">");
-        AnalysisReport.Step worst =
+        AnalysisReport.Step peakErrorStep =
                 Collections.max(report.timeline(), Comparator.comparingLong(AnalysisReport.Step::errors));
-        fact(
+        renderDefinition(
                 "Errors",
-                worst.errors() == 0
+                peakErrorStep.errors() == 0
                         ? "No record has the level error or fatal."
-                        : "They peak at " + count(worst.errors()) + " in the " + duration((double) worst.widthMs())
-                                + " from " + valueFormat.time(worst.startMs()) + ".");
+                        : "They peak at " + count(peakErrorStep.errors()) + " in the " + duration((double) peakErrorStep.widthMs())
+                                + " from " + valueFormat.time(peakErrorStep.startMs()) + ".");
         problems().stream()
                 .limit(1)
-                .forEach(each -> html.add("<dt>Most severe</dt><dd>")
-                        .code(text(each, "template"))
+                .forEach(row -> html.add("<dt>Most severe</dt><dd>")
+                        .code(text(row, "template"))
                         .add(
                                 "{}, with {} severity.</dd>",
-                                count(ReportItemRenderer.problemCount(each), "time"),
-                                text(each, "severity")));
+                                count(ReportItemRenderer.problemCount(row), "time"),
+                                text(row, "severity")));
         list("bottlenecks").stream()
                 .limit(1)
-                .forEach(each -> html.add("<dt>Most time</dt><dd>")
-                        .code(text(each, "template"))
+                .forEach(row -> html.add("<dt>Most time</dt><dd>")
+                        .code(text(row, "template"))
                         .add(
                                 "{} in all, typically {}.</dd>",
-                                duration(each.path("total_ms").asDouble()),
-                                duration(each.path("p50_ms").asDouble())));
+                                duration(row.path("total_ms").asDouble()),
+                                duration(row.path("p50_ms").asDouble())));
         html.add("</dl></section>\n");
     }
 
-    private void findings() {
+    private void renderFindings() {
         ReportItemRenderer items = new ReportItemRenderer(html, document, report, valueFormat);
         List<JsonNode> patterns = list("patterns");
-        long most = problems().stream()
+        long problemCountMax = problems().stream()
                 .mapToLong(ReportItemRenderer::problemCount)
                 .max()
                 .orElse(1);
-        section(
+        renderSection(
                 "Problems",
                 "The frequent messages that report one, the most severe first. Rules estimate cause and severity.",
                 problems(),
-                each -> items.problem(each, most));
-        section(
+                row -> items.problem(row, problemCountMax));
+        renderSection(
                 "Anomalies",
-                "What differs from the rest of the records." + firstOf("anomalies", summary.anomalies()),
+                "What differs from the rest of the records." + truncationNote("anomalies", summary.anomalies()),
                 list("anomalies"),
-                this::anomaly);
+                this::renderAnomaly);
         if (!report.exceptions().isEmpty()) {
-            section("Exceptions", "By type and origin, the most frequent first.", list("exceptions"), items::exception);
+            renderSection("Exceptions", "By type and origin, the most frequent first.", list("exceptions"), items::exception);
         }
-        section(
+        renderSection(
                 "Correlations",
                 "Messages that occur together more often than chance explains. That does not prove a cause."
-                        + firstOf("correlations", summary.correlations()),
+                        + truncationNote("correlations", summary.correlations()),
                 list("correlations"),
                 items::correlation);
-        section(
+        renderSection(
                 "Bottlenecks",
                 "Durations that the messages state, the greatest total first.",
                 list("bottlenecks"),
                 items::bottleneck);
-        section(
+        renderSection(
                 "Most frequent messages",
                 "Each <*> stands for a part that varies.",
                 patterns,
-                each -> items.pattern(each, report.patterns().getFirst().count(), text(each, "level")));
+                row -> items.pattern(row, report.patterns().getFirst().count(), text(row, "level")));
     }
 
-    private String firstOf(String name, long total) {
+    private String truncationNote(String name, long total) {
         return total > list(name).size() ? " These are " + list(name).size() + " of " + count(total) + "." : "";
     }
 
-    private void section(String title, String lead, List<JsonNode> items, Consumer<JsonNode> item) {
+    private void renderSection(String title, String lead, List<JsonNode> items, Consumer<JsonNode> item) {
         html.add("<section><h2>{}</h2><p class=\"lead\">{}</p>", title, items.isEmpty() ? "None were found." : lead);
         int open = items.size() > OPEN_ITEMS + 2 ? OPEN_ITEMS : items.size();
         if (open > 0) {
-            items(items.subList(0, open), item);
+            renderItems(items.subList(0, open), item);
         }
         if (open < items.size()) {
             html.add("<details><summary>{} more</summary>", items.size() - open);
-            items(items.subList(open, items.size()), item);
+            renderItems(items.subList(open, items.size()), item);
             html.add("</details>");
         }
         html.add("</section>\n");
     }
 
-    private void items(List<JsonNode> items, Consumer<JsonNode> item) {
+    private void renderItems(List<JsonNode> items, Consumer<JsonNode> item) {
         html.add("<ul class=\"items\">");
-        for (JsonNode each : items) {
+        for (JsonNode row : items) {
             html.add("\n<li>");
-            item.accept(each);
+            item.accept(row);
             html.add("</li>");
         }
         html.add("</ul>");
     }
 
-    private void about() {
+    private void renderAbout() {
         AnalysisReport.Quality quality = report.quality();
         html.add("<section class=\"whole\"><h2>About this report</h2><dl class=\"about\">");
-        fact("Analysed", valueFormat.time(document.path("ended_ms").asLong()));
-        fact(
+        renderDefinition("Analysed", valueFormat.time(document.path("ended_ms").asLong()));
+        renderDefinition(
                 "Filters",
-                document.path("filters").propertyStream().map(this::filter).collect(Collectors.joining("; ")));
-        fact("Input read", percent(quality.completion()));
+                document.path("filters").propertyStream().map(this::formatFilter).collect(Collectors.joining("; ")));
+        renderDefinition("Input read", percent(quality.completion()));
         if (quality.accuracy() != null) {
-            fact(
+            renderDefinition(
                     "Recognized",
                     percent(quality.accuracy())
                             + ", the mean of the records in a known format and those with a pattern");
         }
         if (quality.confidence() != null) {
-            fact("Confidence", percent(quality.confidence()) + " in the kinds of cause, as the rules estimate it");
+            renderDefinition("Confidence", percent(quality.confidence()) + " in the kinds of cause, as the rules estimate it");
         }
 
-        fact(
+        renderDefinition(
                 "Redaction",
                 document.path("redacted").asBoolean()
                         ? "What was recognized as secret or personal is replaced by a name in brackets."
@@ -313,7 +313,7 @@ final class AnalysisHtmlReport {
         html.add("</dl></section>");
     }
 
-    private String filter(Map.Entry<String, JsonNode> filter) {
+    private String formatFilter(Map.Entry<String, JsonNode> filter) {
         JsonNode value = filter.getKey().equals("source") ? document.path("source_name") : filter.getValue();
         boolean isTime = List.of("from", "to").contains(filter.getKey())
                 && value.asText().matches("\\d{1,15}");
@@ -325,7 +325,7 @@ final class AnalysisHtmlReport {
                 + (isTime ? valueFormat.time(value.asLong()) : value.isValueNode() ? value.asText() : value.toString());
     }
 
-    private void fact(String name, String text) {
+    private void renderDefinition(String name, String text) {
         if (!text.isEmpty()) {
             html.add("<dt>{}</dt><dd>{}</dd>", name, text);
         }

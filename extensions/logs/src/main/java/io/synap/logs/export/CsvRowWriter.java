@@ -18,19 +18,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Writes rows as RFC 4180 describes, in UTF-8. Confined to one thread.
+ * Writes rows as RFC 4180 CSV in UTF-8. Confined to one thread.
  *
- * <p>An apostrophe keeps a spreadsheet from taking a text as a formula. It is needed at the start of a cell, and wherever a
- * spreadsheet starts a cell if it expects the other delimiter: it then ignores the quotation marks.
+ * <p>Prevents formula injection by prefixing formulas with an apostrophe. This applies at the start of a cell, and
+ * wherever a spreadsheet that assumes the other delimiter, and so ignores the quoting, would start one.
  */
 final class CsvRowWriter implements ExportRowWriter {
-    /** @param cuts whether cells end where Excel's do, which puts the rest of a longer one into further rows */
+    /** @param cuts whether to truncate cells to Excel's limit, beyond which it spills the text into extra rows */
     record Dialect(char delimiter, boolean hasBom, boolean cuts) {}
 
     private static final int EXCEL_CHARS_MAX = 32_767;
-    private static final String CUT = " [cut]";
+    private static final String TRUNCATION_MARKER = " [cut]";
     private static final int BUFFER_BYTES = 32 << 10;
-    private static final long EIGHT_LETTERS = 0x6161616161616161L;
+    private static final long PADDING_WORD = 0x6161616161616161L;
     private static final String FORMULA_SIGNS = "=+-@\uFF1D\uFF0B\uFF0D\uFF20";
     private static final Pattern NUMBER = Pattern.compile("[+-]\\d++(\\.\\d++)?([eE][+-]?\\d++)?");
 
@@ -54,7 +54,7 @@ final class CsvRowWriter implements ExportRowWriter {
         otherDelimiter = dialect.delimiter() == ',' ? ';' : ',';
         put(dialect.hasBom() ? "\uFEFF" : "");
         for (int i = 0; i < columns.size(); i++) {
-            text(columns.get(i).header());
+            writeText(columns.get(i).header());
             endCell(i);
         }
     }
@@ -66,24 +66,24 @@ final class CsvRowWriter implements ExportRowWriter {
             if (columns.size() == 1
                     && !value.isContainerNode()
                     && value.asText("").isEmpty()) {
-                // Readers skip an empty line.
+                // Quote a lone empty cell, because CSV readers skip empty lines.
                 put("\"\"");
             }
-            cell(value, columns.get(i).isTime());
+            writeCell(value, columns.get(i).isTime());
             endCell(i);
         }
     }
 
     @Override
     public void end(long rows, long missing) throws IOException {
-        send();
+        flushBuffer();
     }
 
-    /** The quotation mark is never closed, so a strict reader refuses the file. */
+    /** Writes the error with an unclosed quote, so that strict parsers reject the incomplete file. */
     @Override
     public void fail(String reason) throws IOException {
         put("\"" + reason.replace('"', '\''));
-        send();
+        flushBuffer();
     }
 
     private void endCell(int column) throws IOException {
@@ -97,7 +97,7 @@ final class CsvRowWriter implements ExportRowWriter {
 
     private void put(char ascii) throws IOException {
         if (size == buffer.length) {
-            send();
+            flushBuffer();
         }
         buffer[size++] = (byte) ascii;
     }
@@ -109,7 +109,7 @@ final class CsvRowWriter implements ExportRowWriter {
 
     private void put(byte[] bytes, int from, int to) throws IOException {
         if (to - from > buffer.length - size) {
-            send();
+            flushBuffer();
             out.write(bytes, from, to - from);
         } else {
             System.arraycopy(bytes, from, buffer, size, to - from);
@@ -117,33 +117,36 @@ final class CsvRowWriter implements ExportRowWriter {
         }
     }
 
-    private void send() throws IOException {
+    private void flushBuffer() throws IOException {
         out.write(buffer, 0, size);
         size = 0;
     }
 
-    private void cell(JsonNode value, boolean isTime) throws IOException {
+    private void writeCell(JsonNode value, boolean isTime) throws IOException {
         if (value instanceof TextNode text) {
-            text(text.textValue());
+            writeText(text.textValue());
         } else if (value.isContainerNode()) {
             value.serialize(json, serializers);
             json.flush();
-            text(jsonText.toString());
+            writeText(jsonText.toString());
             jsonText.getBuffer().setLength(0);
         } else if (value.isFloatingPointNumber() && Double.isFinite(value.doubleValue())) {
-            // Where a semicolon separates cells, a comma separates decimals, and 1.5 is read as the first of May.
+            // Semicolon locales use a decimal comma, and would read 1.5 as a date.
             String number =
                     BigDecimal.valueOf(value.doubleValue()).stripTrailingZeros().toPlainString();
             put(dialect.delimiter() == ';' ? number.replace('.', ',') : number);
         } else if (isTime && value.isNumber()) {
-            time(value.longValue());
+            writeTimestamp(value.longValue());
         } else if (!value.isNull()) {
             put(value.asText());
         }
     }
 
-    /** A formatter takes longer than all other cells of a row, so it runs once for each minute. */
-    private void time(long millis) throws IOException {
+    /**
+     * Writes an ISO 8601 timestamp. The prefix is cached per minute, because formatting costs more than the rest of a
+     * row.
+     */
+    private void writeTimestamp(long millis) throws IOException {
         long minute = Math.floorDiv(millis, 60_000);
         if (minute != lastMinute) {
             lastMinute = minute;
@@ -164,46 +167,46 @@ final class CsvRowWriter implements ExportRowWriter {
         return (byte) ('0' + last % 10);
     }
 
-    /** One pass tells what a text needs. Most need nothing, or only quotation marks. */
-    private void text(String text) throws IOException {
+    /** Writes a string cell. One SWAR pass detects whether it needs quoting or sanitizing. */
+    private void writeText(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         boolean needsQuotes = false;
-        boolean canChange = (dialect.cuts() && text.length() > EXCEL_CHARS_MAX) || formulaAt(text, 0, false) >= 0;
+        boolean needsSanitizing = (dialect.cuts() && text.length() > EXCEL_CHARS_MAX) || formulaAt(text, 0, false) >= 0;
         for (int i = 0; i < bytes.length; i += Long.BYTES) {
-            long eight = eightAt(bytes, i);
-            needsQuotes |= SwarByteSearch.has(eight, '"') || SwarByteSearch.has(eight, dialect.delimiter());
-            canChange |= SwarByteSearch.hasBelow(eight, ' ') || SwarByteSearch.has(eight, otherDelimiter);
+            long word = wordAt(bytes, i);
+            needsQuotes |= SwarByteSearch.has(word, '"') || SwarByteSearch.has(word, dialect.delimiter());
+            needsSanitizing |= SwarByteSearch.hasBelow(word, ' ') || SwarByteSearch.has(word, otherDelimiter);
         }
-        if (canChange) {
-            String guarded = guarded(text);
-            bytes = guarded.getBytes(StandardCharsets.UTF_8);
-            needsQuotes |= (otherDelimiter + "\n\r\t").chars().anyMatch(each -> guarded.indexOf(each) >= 0);
+        if (needsSanitizing) {
+            String sanitized = sanitize(text);
+            bytes = sanitized.getBytes(StandardCharsets.UTF_8);
+            needsQuotes |= (otherDelimiter + "\n\r\t").chars().anyMatch(character -> sanitized.indexOf(character) >= 0);
         }
         if (needsQuotes) {
-            quoted(bytes);
+            writeQuoted(bytes);
         } else {
             put(bytes, 0, bytes.length);
         }
     }
 
-    /** The last group overlaps the one before it, or is filled with letters. */
-    private static long eightAt(byte[] bytes, int index) {
+    /** Reads eight bytes as a long. The last word overlaps the previous one; shorter input is padded with letters. */
+    private static long wordAt(byte[] bytes, int index) {
         if (bytes.length >= Long.BYTES) {
             return SwarByteSearch.at(bytes, Math.min(index, bytes.length - Long.BYTES));
         }
-        long eight = EIGHT_LETTERS;
-        for (byte each : bytes) {
-            eight = (eight << Byte.SIZE) | (each & 0xff);
+        long word = PADDING_WORD;
+        for (byte character : bytes) {
+            word = (word << Byte.SIZE) | (character & 0xff);
         }
-        return eight;
+        return word;
     }
 
-    private void quoted(byte[] bytes) throws IOException {
+    private void writeQuoted(byte[] bytes) throws IOException {
         put('"');
         int from = 0;
         for (int i = 0; i < bytes.length; i++) {
             if (bytes[i] == '"') {
-                // The mark ends this part and starts the next, which doubles it.
+                // Escape the quote by writing it as the end of this segment and the start of the next.
                 put(bytes, from, i + 1);
                 from = i;
             }
@@ -212,43 +215,43 @@ final class CsvRowWriter implements ExportRowWriter {
         put('"');
     }
 
-    private String guarded(String given) {
-        // Some readers end the file at a zero.
-        String text = given.replace('\0', '\uFFFD');
+    private String sanitize(String rawText) {
+        // Some readers treat NUL as the end of the file.
+        String text = rawText.replace('\0', '\uFFFD');
         if (text.startsWith("\t") || text.startsWith("\r") || formulaAt(text, 0, false) >= 0) {
             text = "'" + text;
         }
-        text = guardedAfter(guardedAfter(guardedAfter(text, otherDelimiter), '\n'), '\r');
+        text = escapeFormulasAfter(escapeFormulasAfter(escapeFormulasAfter(text, otherDelimiter), '\n'), '\r');
         return dialect.cuts() && text.length() > EXCEL_CHARS_MAX
-                ? TextTruncation.truncate(text, EXCEL_CHARS_MAX - CUT.length()) + CUT
+                ? TextTruncation.truncate(text, EXCEL_CHARS_MAX - TRUNCATION_MARKER.length()) + TRUNCATION_MARKER
                 : text;
     }
 
-    private String guardedAfter(String text, char separator) {
+    private String escapeFormulasAfter(String text, char separator) {
         int next = text.indexOf(separator);
         if (next < 0) {
             return text;
         }
-        StringBuilder guarded = new StringBuilder(0);
+        StringBuilder sanitized = new StringBuilder(0);
         int copied = 0;
         while (next >= 0) {
             int sign = formulaAt(text, next + 1, true);
             if (sign >= 0) {
-                guarded.append(text, copied, sign).append('\'');
+                sanitized.append(text, copied, sign).append('\'');
                 copied = sign;
             }
-            next = text.indexOf(separator, signsStart(text, next + 1));
+            next = text.indexOf(separator, skipIgnorableChars(text, next + 1));
         }
-        return copied == 0 ? text : guarded.append(text, copied, text.length()).toString();
+        return copied == 0 ? text : sanitized.append(text, copied, text.length()).toString();
     }
 
     /**
-     * The index of the sign with which a formula starts in a cell from this index on; -1 if it has none.
+     * Returns the index of the formula prefix in a cell starting at {@code from}, or -1 if there is none.
      *
-     * @param isPart whether the cell is a part of the text, up to the next other delimiter
+     * @param isPart whether the cell is a substring that ends at the next alternative delimiter
      */
     private int formulaAt(String text, int from, boolean isPart) {
-        int sign = signsStart(text, from);
+        int sign = skipIgnorableChars(text, from);
         if (sign == text.length() || FORMULA_SIGNS.indexOf(text.charAt(sign)) < 0) {
             return -1;
         }
@@ -259,7 +262,7 @@ final class CsvRowWriter implements ExportRowWriter {
     }
 
     /** The index after the blanks, invisible characters and quotation marks that a spreadsheet can skip. */
-    private static int signsStart(String text, int from) {
+    private static int skipIgnorableChars(String text, int from) {
         int next = from;
         while (next < text.length() && isSkipped(text.charAt(next))) {
             next++;
@@ -267,9 +270,9 @@ final class CsvRowWriter implements ExportRowWriter {
         return next;
     }
 
-    private static boolean isSkipped(char each) {
-        return each <= ' '
-                || each == '"'
-                || (each >= 0x7f && (Character.isSpaceChar(each) || Character.isIdentifierIgnorable(each)));
+    private static boolean isSkipped(char character) {
+        return character <= ' '
+                || character == '"'
+                || (character >= 0x7f && (Character.isSpaceChar(character) || Character.isIdentifierIgnorable(character)));
     }
 }

@@ -37,25 +37,25 @@ final class ExportDownload {
 
     private final ExtensionRequest request;
     private final ExportFormat format;
-    private final TextRedactor redaction;
+    private final TextRedactor redactor;
     private final Map<String, String> headers = new LinkedHashMap<>();
-    /** For the audit log and the event at the end. */
-    private final Map<String, Object> facts = new LinkedHashMap<>();
+    /** The fields of the audit log entries and of the completion event. */
+    private final Map<String, Object> auditFields = new LinkedHashMap<>();
 
-    private long count;
+    private long rowCount;
 
-    ExportDownload(ExtensionRequest request, ExportFormat format, TextRedactor redaction) {
+    ExportDownload(ExtensionRequest request, ExportFormat format, TextRedactor redactor) {
         this.request = request;
         this.format = format;
-        this.redaction = redaction;
-        facts.put("project", request.project());
+        this.redactor = redactor;
+        auditFields.put("project", request.project());
 
-        facts.put("format", format.text());
-        facts.put("redacted", request.flag(REDACT));
+        auditFields.put("format", format.text());
+        auditFields.put("redacted", request.flag(REDACT));
     }
 
-    ExportDownload about(String analysis) {
-        facts.put("analysis", analysis);
+    ExportDownload withAnalysisId(String analysis) {
+        auditFields.put("analysis", analysis);
         return this;
     }
 
@@ -66,10 +66,10 @@ final class ExportDownload {
         CsvRowWriter.Dialect dialect = dialect();
         boolean redacts = request.flag(REDACT);
         UnaryOperator<JsonNode> redacted =
-                table == ExportTableSchema.RECORDS ? new LogRecordRedactor(redaction)::apply : redaction::apply;
-        facts.put("table", table.text());
+                table == ExportTableSchema.RECORDS ? new LogRecordRedactor(redactor)::apply : redactor::apply;
+        auditFields.put("table", table.text());
         if (missing > 0) {
-            facts.put("missing", missing);
+            auditFields.put("missing", missing);
             headers.put("X-Records-Missing", Long.toString(missing));
         }
         return of(missing > 0 ? "partial " + name : name, out -> {
@@ -79,24 +79,24 @@ final class ExportDownload {
             try {
                 content.writeTo(row -> {
                     rows.add(redacts ? ExportRow.of(redacted.apply(row.json())) : row);
-                    count++;
+                    rowCount++;
                 });
             } catch (RuntimeException e) {
-                endBroken(rows, out, e);
+                writeFailureTrailer(rows, out, e);
                 throw e;
             } finally {
-                facts.put("rows", count);
+                auditFields.put("rows", rowCount);
             }
-            rows.end(count, missing);
+            rows.end(rowCount, missing);
         });
     }
 
-    private static void endBroken(ExportRowWriter rows, OutputStream out, RuntimeException failed) {
+    private static void writeFailureTrailer(ExportRowWriter rows, OutputStream out, RuntimeException failure) {
         try {
-            rows.fail("THIS EXPORT IS INCOMPLETE: " + reason(failed));
+            rows.fail("THIS EXPORT IS INCOMPLETE: " + reason(failure));
             out.flush();
         } catch (IOException e) {
-            failed.addSuppressed(e);
+            failure.addSuppressed(e);
         }
     }
 
@@ -109,7 +109,7 @@ final class ExportDownload {
         return new CsvRowWriter.Dialect(delimiter, request.flag(BOM) || request.flag(EXCEL), request.flag(EXCEL));
     }
 
-    /** @param name of the file, without the project and the format */
+    /** @param name the file name without the project prefix and extension */
     ExtensionReply of(String name, ExtensionReply.Writer writer) {
         headers.put("Content-Type", format.contentType());
         headers.put("Content-Disposition", disposition(request.project() + " " + name));
@@ -122,7 +122,7 @@ final class ExportDownload {
                 writer.write(out);
                 out.flush();
             } catch (IOException | RuntimeException e) {
-                facts.put("error", reason(e));
+                auditFields.put("error", reason(e));
                 end(false);
                 throw e;
             }
@@ -130,10 +130,10 @@ final class ExportDownload {
         });
     }
 
-    private static String reason(Exception failed) {
-        return switch (failed) {
-            case SynapException known -> String.valueOf(known.getMessage());
-            case SynapClientException known -> known.detail();
+    private static String reason(Exception failure) {
+        return switch (failure) {
+            case SynapException synapError -> String.valueOf(synapError.getMessage());
+            case SynapClientException synapError -> synapError.detail();
             case IOException _ -> "the client has left or stalled";
             default -> "the server has failed; see its log";
         };
@@ -141,24 +141,27 @@ final class ExportDownload {
 
     private void end(boolean succeeded) {
         audit(succeeded ? "completed" : "failed");
-        request.caller().completed("export", succeeded, facts);
+        request.caller().completed("export", succeeded, auditFields);
     }
 
     private void audit(String step) {
         Map<String, String> details = new LinkedHashMap<>();
-        facts.forEach((name, value) -> details.put(name, value.toString()));
+        auditFields.forEach((name, value) -> details.put(name, value.toString()));
         request.caller().audit("export." + step, details);
     }
 
-    /** The name has only letters, digits, hyphens and underscores. A client that lacks RFC 6266 gets those of ASCII. */
+    /**
+     * Builds the Content-Disposition header. The file name is reduced to letters, digits, hyphens and underscores, with
+     * an ASCII fallback for clients without RFC 6266 support.
+     */
     private String disposition(String name) {
         String start = TextTruncation.truncate(name.replaceAll("[^\\p{L}\\p{M}\\p{Nd}_]+", "-"), NAME_CHARS_MAX);
         while (start.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
             start = TextTruncation.truncate(start, start.length() - 1);
         }
         String file = start.replaceAll("-$", "") + "." + format.text();
-        String plain = file.replaceAll("[^ -~]", "_");
-        return "attachment; filename=\"" + plain + "\""
-                + (plain.equals(file) ? "" : "; filename*=UTF-8''" + URLEncoder.encode(file, StandardCharsets.UTF_8));
+        String asciiName = file.replaceAll("[^ -~]", "_");
+        return "attachment; filename=\"" + asciiName + "\""
+                + (asciiName.equals(file) ? "" : "; filename*=UTF-8''" + URLEncoder.encode(file, StandardCharsets.UTF_8));
     }
 }

@@ -9,18 +9,18 @@ public enum ExportFormat implements LowerCaseEnum {
     JSONL("application/x-ndjson"),
     CSV("text/csv");
 
-    private final String media;
+    private final String mediaType;
 
-    ExportFormat(String media) {
-        this.media = media;
+    ExportFormat(String mediaType) {
+        this.mediaType = mediaType;
     }
 
-    /** Without its charset, which is UTF-8. */
-    public String media() {
-        return media;
+    /** Returns the media type without the charset parameter. */
+    public String mediaType() {
+        return mediaType;
     }
 
     public String contentType() {
-        return media.startsWith("text/") ? media + "; charset=utf-8" : media;
+        return mediaType.startsWith("text/") ? mediaType + "; charset=utf-8" : mediaType;
     }
 }

@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records that are stored when an export's scan starts, in ingestion order. Unlike a selection for a
- * calculation, it notices if any is removed before it is read. Confined to one thread, which may wait.
+ * Reads the records that exist when an export starts, in ingestion order. Unlike an analysis scan, it detects records
+ * that are removed before they are read. Confined to one thread, which may block.
  */
 final class ExportRecordReader {
     interface Reader<E extends Exception> {
@@ -33,16 +33,16 @@ final class ExportRecordReader {
     }
 
     private static final int PAGE_EVENTS = 4;
-    private static final int STARTS_MAX = 10;
+    private static final int START_ATTEMPTS_MAX = 10;
     private static final long ALL = Long.MAX_VALUE;
 
     private final LogProjectStore store;
-    /** Null to read all days. */
+    /** Used to skip days outside the time range. Null disables skipping. */
     private final @Nullable LogSearchIndex index;
 
     private final LogProjectRooms rooms;
     private final LogRecordQuery query;
-    private final Predicate<Found> text;
+    private final Predicate<Found> textFilter;
     private final long receivedMillisMax;
     /** The analysis' record count; later records are not part of it. */
     private final long countMax;
@@ -60,15 +60,15 @@ final class ExportRecordReader {
         this.countMax = countMax;
         rooms = store.rooms(project);
         query = new LogRecordQuery(store, project, filters);
-        text = filters.has("q") ? LogSearchCriteria.testOfText(store, project, filters) : _ -> true;
+        textFilter = filters.has("q") ? LogSearchCriteria.textPredicate(store, project, filters) : _ -> true;
     }
 
-    /** @param filters with {@code q}; other arguments are ignored */
+    /** @param filters the record filters and {@code q}; other arguments are ignored */
     static ExportRecordReader of(LogProjectStore store, LogSearchIndex index, String project, ObjectNode filters) {
         return new ExportRecordReader(store, index, project, filters, ALL, ALL);
     }
 
-    /** Those that an analysis of a file or a range has read. */
+    /** Creates a reader for the records that a file or range analysis has read. */
     static ExportRecordReader of(LogProjectStore store, CompletedAnalysis analysis) {
         ObjectNode filters = analysis.filters().deepCopy();
         boolean isOfFile = !analysis.file().isEmpty();
@@ -82,43 +82,43 @@ final class ExportRecordReader {
     }
 
     /** The number of an analysis' records that are no longer stored; empty if the count was cancelled. */
-    OptionalLong missing(BooleanSupplier goesOn) {
+    OptionalLong countMissing(BooleanSupplier shouldContinue) {
         RoomInfo room = rooms.records().info();
-        // A room of records starts with a mark, which is removed at once.
+        // A record room starts with a marker event that is removed immediately, hence the + 1.
         if (room.entriesAdded() <= room.length() + 1
                 && UploadedFileMetadata.deletedIds(store.metadata(), rooms.project())
                         .isEmpty()) {
             return OptionalLong.of(0);
         }
-        long found = forEach(_ -> {}, goesOn);
-        return found < 0 ? OptionalLong.empty() : OptionalLong.of(countMax - found);
+        long storedCount = forEach(_ -> {}, shouldContinue);
+        return storedCount < 0 ? OptionalLong.empty() : OptionalLong.of(countMax - storedCount);
     }
 
     /**
-     * Returns how many it has read, or -1 if {@code goesOn} has ended the reading.
+     * Returns the number of records read, or -1 if {@code shouldContinue} cancelled the scan.
      *
      * @throws SynapException RECORDS_EXPIRED
      */
-    <E extends Exception> long forEach(Reader<E> reader, BooleanSupplier goesOn) throws E {
+    <E extends Exception> long forEach(Reader<E> reader, BooleanSupplier shouldContinue) throws E {
         RoomInfo room;
         LongUnaryOperator skip;
         long first;
         EventPage<byte[]> page;
-        // What the retention removes between these calls is no loss: the export starts after that.
-        int starts = 0;
+        // If retention removes events between these calls, retry from the later start.
+        int attempts = 0;
         do {
             room = rooms.records().info();
-            skip = skipping(room);
+            skip = offsetSkipper(room);
             first = skip.applyAsLong(query.firstOffset(rooms, room));
             page = page(first);
-        } while (++starts < STARTS_MAX
+        } while (++attempts < START_ATTEMPTS_MAX
                 && room.length() > 0
                 && first < room.nextOffset()
                 && (page.events().isEmpty() || page.events().getFirst().offset() != first));
         // Offsets jump after a crash, so only the number of events tells whether one is missing.
         long events = 0;
         long count = 0;
-        while (goesOn.getAsBoolean()) {
+        while (shouldContinue.getAsBoolean()) {
             for (RoomEvent<byte[]> event : page.events()) {
                 if (event.offset() < room.nextOffset()) {
                     events++;
@@ -127,26 +127,29 @@ final class ExportRecordReader {
             }
             if (!page.more() || page.nextOffset().orElseThrow() >= room.nextOffset()) {
                 if (!isComplete(room, first, events)) {
-                    throw removed();
+                    throw recordsExpiredError();
                 }
                 return count;
             }
             long next = page.nextOffset().orElseThrow();
-            long wanted = skip.applyAsLong(next);
-            events += EpochSequenceNumbers.count(next, wanted);
-            page = page(wanted);
+            long resumeOffset = skip.applyAsLong(next);
+            events += EpochSequenceNumbers.count(next, resumeOffset);
+            page = page(resumeOffset);
         }
         return -1;
     }
 
-    /** After a purge nothing is skipped, because the offsets do not tell how many events that would be. */
-    private LongUnaryOperator skipping(RoomInfo room) {
-        return index == null || purged(room) != 0
+    /**
+     * Returns a function that skips offsets outside the time range. Disabled after a purge, because offsets then no
+     * longer give the number of skipped events.
+     */
+    private LongUnaryOperator offsetSkipper(RoomInfo room) {
+        return index == null || purgedCount(room) != 0
                 ? LongUnaryOperator.identity()
                 : index.skipping(rooms.project(), room, query.fromMillis(), query.toMillis());
     }
 
-    /** Whether these are all events that the room had from an offset on. */
+    /** Whether the scan covered every event that the room had from offset {@code first} on. */
     private boolean isComplete(RoomInfo before, long first, long events) {
         RoomInfo after = rooms.records().info();
         if (after.epoch() != before.epoch()) {
@@ -154,17 +157,18 @@ final class ExportRecordReader {
         } else if (first <= before.firstOffset()) {
             return events == before.length();
         }
-        // It is not known how many earlier purges were after the offset.
+        // Earlier purges make the expected count unknown, so also accept a scan during which nothing was removed from
+        // the range.
         return events == EpochSequenceNumbers.count(first, before.nextOffset())
-                || (after.length() > 0 && after.firstOffset() <= first && purged(after) == purged(before));
+                || (after.length() > 0 && after.firstOffset() <= first && purgedCount(after) == purgedCount(before));
     }
 
-    /** The number of removed events after the first one. */
-    private static long purged(RoomInfo room) {
+    /** Returns the number of events removed from within the room's offset range. */
+    private static long purgedCount(RoomInfo room) {
         return EpochSequenceNumbers.count(room.firstOffset(), room.nextOffset()) - room.length();
     }
 
-    static SynapException removed() {
+    static SynapException recordsExpiredError() {
         return new SynapException(
                 ErrorCode.RECORDS_EXPIRED,
                 "records were removed during the export, by the retention or with their file; export again");
@@ -174,11 +178,11 @@ final class ExportRecordReader {
         return rooms.records().read(ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS));
     }
 
-    private <E extends Exception> long read(RoomEvent<byte[]> event, long wanted, Reader<E> reader) throws E {
+    private <E extends Exception> long read(RoomEvent<byte[]> event, long limit, Reader<E> reader) throws E {
         long count = 0;
-        if (wanted > 0 && LogProjectRooms.receivedMillis(event) <= receivedMillisMax) {
+        if (limit > 0 && LogProjectRooms.receivedMillis(event) <= receivedMillisMax) {
             for (Found record : query.matching(event)) {
-                if (count < wanted && text.test(record)) {
+                if (count < limit && textFilter.test(record)) {
                     reader.read(record);
                     count++;
                 }

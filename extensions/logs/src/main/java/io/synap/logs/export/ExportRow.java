@@ -18,7 +18,10 @@ interface ExportRow {
         return json().path(name);
     }
 
-    /** It gives the usual fields without its JSON, which takes a fifth of the time of an export to CSV. */
+    /**
+     * A log record row that serves common fields without building its JSON, which would take a fifth of a CSV export's
+     * time.
+     */
     record OfRecord(LogRecordQuery.Found record, LogSourceNameLookup names) implements ExportRow {
         @Override
         public JsonNode json() {

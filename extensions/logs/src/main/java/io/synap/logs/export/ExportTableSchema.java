@@ -26,10 +26,10 @@ enum ExportTableSchema implements LowerCaseEnum {
     private static final int COLUMNS_MAX = 100;
 
     /**
-     * A column of CSV. Immutable.
+     * A CSV column. Immutable.
      *
-     * @param member of the field; empty for the field itself
-     * @param isTime whether the field has milliseconds since 1970, which the cell shows as a time in UTC
+     * @param member the nested member of the field; empty for the field itself
+     * @param isTime whether the field holds epoch milliseconds, which the cell shows as a UTC timestamp
      */
     record Column(String header, String field, String member, boolean isTime) {
         static Column named(String name) {
@@ -42,7 +42,7 @@ enum ExportTableSchema implements LowerCaseEnum {
         }
     }
 
-    /** Each is the name of a field, or {@code header=field} for a time. */
+    /** The default columns, separated by spaces. Each is a field name, or {@code header=field} for a timestamp. */
     private final String columns;
 
     ExportTableSchema(String columns) {
@@ -56,7 +56,11 @@ enum ExportTableSchema implements LowerCaseEnum {
                 .toList();
     }
 
-    /** @param names separated by commas. Records also have all fields and attributes that filters can name */
+    /**
+     * Resolves the requested columns. For records, every filterable field and attribute is also a valid column.
+     *
+     * @param names comma-separated column names
+     */
     List<Column> columns(String names) {
         String[] all = names.split(",", -1);
         if (all.length > COLUMNS_MAX) {
@@ -72,7 +76,7 @@ enum ExportTableSchema implements LowerCaseEnum {
         return columns().stream()
                 .filter(each -> each.header().equals(name))
                 .findFirst()
-                .orElseThrow(() -> ExtensionRequest.invalid("'" + name + "' is no column of " + text() + "; use "
+                .orElseThrow(() -> ExtensionRequest.invalid("'" + name + "' is not a column of " + text() + "; use "
                         + String.join(
                                 ", ", columns().stream().map(Column::header).toList())
                         + (this == RECORDS

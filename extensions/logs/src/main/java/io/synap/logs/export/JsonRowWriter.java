@@ -6,7 +6,10 @@ import io.synap.extension.text.SnakeCaseJson;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** Writes one row in each line: as JSON lines, or as one document in the form of a list. Confined to one thread. */
+/**
+ * Writes one row per line, either as JSON Lines or as a single JSON document shaped like a list response. Confined to
+ * one thread.
+ */
 final class JsonRowWriter implements ExportRowWriter {
     private final JsonGenerator json;
     private final SerializerProvider serializers = SnakeCaseJson.MAPPER.getSerializerProviderInstance();
@@ -35,7 +38,7 @@ final class JsonRowWriter implements ExportRowWriter {
         json.flush();
     }
 
-    /** The last line is not JSON. */
+    /** Writes the reason as a last line of invalid JSON. */
     @Override
     public void fail(String reason) throws IOException {
         json.writeRaw((isDocument ? "\n" : "") + reason);

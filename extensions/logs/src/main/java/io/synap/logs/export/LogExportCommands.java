@@ -34,16 +34,16 @@ public final class LogExportCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_HTML, request -> ofAnalysis(request, ExportFormat.HTML));
-        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSON, request -> ofAnalysis(request, ExportFormat.JSON));
-        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> ofAnalysis(request, ExportFormat.JSONL));
-        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_CSV, request -> ofAnalysis(request, ExportFormat.CSV));
-        handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSON, request -> ofRecords(request, ExportFormat.JSON));
-        handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSONL, request -> ofRecords(request, ExportFormat.JSONL));
-        handlers.add(LogExportDescriptors.EXPORT_RECORDS_CSV, request -> ofRecords(request, ExportFormat.CSV));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_HTML, request -> exportAnalysis(request, ExportFormat.HTML));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSON, request -> exportAnalysis(request, ExportFormat.JSON));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> exportAnalysis(request, ExportFormat.JSONL));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_CSV, request -> exportAnalysis(request, ExportFormat.CSV));
+        handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSON, request -> exportRecords(request, ExportFormat.JSON));
+        handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSONL, request -> exportRecords(request, ExportFormat.JSONL));
+        handlers.add(LogExportDescriptors.EXPORT_RECORDS_CSV, request -> exportRecords(request, ExportFormat.CSV));
     }
 
-    private ExtensionReply ofRecords(ExtensionRequest request, ExportFormat format) {
+    private ExtensionReply exportRecords(ExtensionRequest request, ExportFormat format) {
         request.checkRange();
         ExportDownload download = new ExportDownload(request, format, store.newRedactor());
         ExportRecordReader records = ExportRecordReader.of(store, index, request.project(), request.arguments());
@@ -55,11 +55,11 @@ public final class LogExportCommands {
         return download.ofTable(ExportTableSchema.RECORDS, "records " + time, 0, rows -> write(request, records, rows));
     }
 
-    private ExtensionReply ofAnalysis(ExtensionRequest request, ExportFormat format) {
+    private ExtensionReply exportAnalysis(ExtensionRequest request, ExportFormat format) {
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(EXPORT_ID));
         boolean redacts = request.flag(REDACT);
-        ExportDownload download = new ExportDownload(request, format, store.newRedactor()).about(analysis.id());
-        // A name can have what the redaction removes.
+        ExportDownload download = new ExportDownload(request, format, store.newRedactor()).withAnalysisId(analysis.id());
+        // A redacted export is named by its id, because the analysis name can contain sensitive data.
         String name = redacts || analysis.name().isEmpty()
                 ? "analysis " + analysis.id().substring(analysis.project().length() + 1)
                 : analysis.name();
@@ -76,17 +76,17 @@ public final class LogExportCommands {
             });
         }
         ExportRecordReader records = ExportRecordReader.of(store, analysis);
-        long all = analysis.report().summary().records();
-        long missing = records.missing(() -> !request.caller().isDisconnected()).orElse(all);
+        long totalRecords = analysis.report().summary().records();
+        long missing = records.countMissing(() -> !request.caller().isDisconnected()).orElse(totalRecords);
         if (missing > 0 && !request.flag(PARTIAL)) {
             throw new SynapException(
                     ErrorCode.RECORDS_EXPIRED,
-                    missing + " of the " + all + " records of this analysis have expired or were deleted; partial=true"
-                            + " exports the others, and the report and the other tables are still whole");
+                    missing + " of the " + totalRecords + " records of this analysis have expired or were deleted; partial=true"
+                            + " exports the others, and the report and the other tables are still complete");
         }
         return download.ofTable(table, name + " records", missing, rows -> {
-            if (write(request, records, rows) < all - missing) {
-                throw ExportRecordReader.removed();
+            if (write(request, records, rows) < totalRecords - missing) {
+                throw ExportRecordReader.recordsExpiredError();
             }
         });
     }
@@ -110,7 +110,7 @@ public final class LogExportCommands {
             return !request.caller().isDisconnected();
         });
         if (count < 0) {
-            throw new IOException("the client has left");
+            throw new IOException("the client disconnected");
         }
         return count;
     }

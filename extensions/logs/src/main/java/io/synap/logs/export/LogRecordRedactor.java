@@ -8,48 +8,49 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Redacts the JSON of records. The search takes far more time than the rest of an export, so it skips what the server has made,
- * and remembers short values. Confined to one thread.
+ * Redacts log records in JSON form. Scanning for secrets dominates the cost of an export, so this class skips
+ * server-generated fields and caches the results for short values. Confined to one thread.
  */
 final class LogRecordRedactor {
-    private static final List<String> OWN_FIELDS = List.of("id", "project", "level", "format", "pattern_id");
-    private static final int KNOWN_MAX = 2000;
-    private static final int KNOWN_CHARS_MAX = 200;
+    private static final List<String> SERVER_GENERATED_FIELDS = List.of("id", "project", "level", "format", "pattern_id");
+    private static final int CACHE_ENTRIES_MAX = 2000;
+    private static final int CACHE_KEY_CHARS_MAX = 200;
 
-    private final TextRedactor redaction;
-    /** By the name of a field and its value. */
-    private final Map<List<String>, String> known = new HashMap<>();
+    private final TextRedactor redactor;
+    /** Redacted values, keyed by field name and original value. */
+    private final Map<List<String>, String> cache = new HashMap<>();
 
-    LogRecordRedactor(TextRedactor redaction) {
-        this.redaction = redaction;
+    LogRecordRedactor(TextRedactor redactor) {
+        this.redactor = redactor;
     }
 
-    /** Changes the record. */
+    /** Redacts the record in place. */
     JsonNode apply(JsonNode json) {
         ObjectNode record = (ObjectNode) json;
-        // The body first: it has the names that mark a value as secret, which is then also found in the other fields.
-        record.put("body", redaction.apply(record.path("body").asText()));
+        // Redact the body first: its key names mark values as secret, and the redactor then recognizes those values in
+        // the other fields.
+        record.put("body", redactor.apply(record.path("body").asText()));
         ObjectNode attributes = record.objectNode();
         record.path("attributes")
-                .forEachEntry((name, value) -> attributes.put(text("", name), text(name, value.asText())));
+                .forEachEntry((name, value) -> attributes.put(redactCached("", name), redactCached(name, value.asText())));
         record.set("attributes", attributes);
         for (Map.Entry<String, JsonNode> field : record.properties()) {
             if (field.getValue().isTextual()
                     && !field.getKey().equals("body")
-                    && !OWN_FIELDS.contains(field.getKey())) {
-                field.setValue(record.textNode(text("", field.getValue().asText())));
+                    && !SERVER_GENERATED_FIELDS.contains(field.getKey())) {
+                field.setValue(record.textNode(redactCached("", field.getValue().asText())));
             }
         }
         return record;
     }
 
-    private String text(String name, String value) {
-        if (name.length() + value.length() > KNOWN_CHARS_MAX) {
-            return redaction.apply(name, value);
+    private String redactCached(String name, String value) {
+        if (name.length() + value.length() > CACHE_KEY_CHARS_MAX) {
+            return redactor.apply(name, value);
         }
-        if (known.size() == KNOWN_MAX) {
-            known.clear();
+        if (cache.size() == CACHE_ENTRIES_MAX) {
+            cache.clear();
         }
-        return known.computeIfAbsent(List.of(name, value), _ -> redaction.apply(name, value));
+        return cache.computeIfAbsent(List.of(name, value), _ -> redactor.apply(name, value));
     }
 }

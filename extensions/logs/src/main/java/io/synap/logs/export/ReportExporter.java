@@ -25,19 +25,20 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Writes the report of an analysis. HTML, JSON and the tables show the same document, which is redacted as a whole. It checks no
- * permission. Thread-safe; its methods wait.
+ * Writes the report of an analysis. HTML, JSON and the tables render the same document, which is redacted as a whole.
+ * The caller checks permissions. Thread-safe; methods block.
  */
 public final class ReportExporter {
     /** The Content-Security-Policy that the HTML has in a meta element. */
     public static final String POLICY = AnalysisHtmlReport.POLICY;
 
     private static final int SUGGESTIONS_MAX = 2;
-    private static final Duration COUNTING_MAX = Duration.ofSeconds(2);
+    private static final Duration MISSING_COUNT_TIMEOUT = Duration.ofSeconds(2);
 
     /**
      * @param redacted whether secrets and personal data are replaced
-     * @param shared for people without access to the project: it has only public entries of the knowledge base
+     * @param shared whether the report is for readers without project access, who see only public knowledge base
+     *     entries
      */
     public record Options(boolean redacted, boolean shared) {}
 
@@ -59,13 +60,13 @@ public final class ReportExporter {
     }
 
     void write(CompletedAnalysis analysis, ExportFormat format, Options options, OutputStream out) throws IOException {
-        ObjectNode whole = document(analysis, options.shared()).put("redacted", options.redacted());
+        ObjectNode unredacted = document(analysis, options.shared()).put("redacted", options.redacted());
         if (!options.shared() && analysis.room().isEmpty()) {
-            FilteredLogScan.Progress inTime = FilteredLogScan.Progress.within(COUNTING_MAX);
-            OptionalLong missing = ExportRecordReader.of(store, analysis).missing(() -> inTime.shouldContinue(0));
-            whole.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
+            FilteredLogScan.Progress deadline = FilteredLogScan.Progress.within(MISSING_COUNT_TIMEOUT);
+            OptionalLong missing = ExportRecordReader.of(store, analysis).countMissing(() -> deadline.shouldContinue(0));
+            unredacted.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
         }
-        JsonNode document = options.redacted() ? store.newRedactor().apply(whole) : whole;
+        JsonNode document = options.redacted() ? store.newRedactor().apply(unredacted) : unredacted;
         out.write(
                 switch (format) {
                     case HTML ->
@@ -80,11 +81,11 @@ public final class ReportExporter {
                 });
     }
 
-    /** The rows of each table but that of the records. */
+    /** Returns the rows of any table except RECORDS. */
     List<JsonNode> rows(CompletedAnalysis analysis, ExportTableSchema table) {
         JsonNode result = result(analysis, new LogSourceNameLookup(store.metadata(), analysis.project()));
         Stream<JsonNode> rows = switch (table) {
-            case RECORDS -> throw new IllegalArgumentException("records are no part of a report");
+            case RECORDS -> throw new IllegalArgumentException("records are not part of a report");
             case PATTERNS -> patterns(analysis, result.path("patterns"));
             case SUGGESTIONS -> suggestions(analysis, false).valueStream();
             case LEVELS -> counts("level", analysis.report().summary().levels());
@@ -100,7 +101,7 @@ public final class ReportExporter {
                 .map(each -> SnakeCaseJson.object().put(field, each.getKey()).put("count", each.getValue()));
     }
 
-    /** All that the analysis has kept; only those of its result have all fields. */
+    /** Returns all stored patterns of the analysis. Only the top patterns of its result have every field. */
     private Stream<JsonNode> patterns(CompletedAnalysis analysis, JsonNode top) {
         Map<String, JsonNode> all = new LinkedHashMap<>();
         analysis.comparisonInput(store)
@@ -157,18 +158,18 @@ public final class ReportExporter {
         return result;
     }
 
-    /** For the patterns that report errors. */
+    /** Returns knowledge base suggestions for the error patterns. */
     private ArrayNode suggestions(CompletedAnalysis analysis, boolean isShared) {
         ArrayNode all = SnakeCaseJson.MAPPER.createArrayNode();
         for (AnalysisReport.TopPattern pattern : analysis.report().patterns()) {
             if (pattern.category() == LogErrorCategory.NONE) {
                 continue;
             }
-            List<KnowledgeSuggester.Suggestion> found = isShared
+            List<KnowledgeSuggester.Suggestion> matches = isShared
                     ? knowledge.suggestPublic(
                             analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX)
                     : knowledge.suggest(analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX);
-            for (KnowledgeSuggester.Suggestion each : found) {
+            for (KnowledgeSuggester.Suggestion each : matches) {
                 ObjectNode entry = SnakeCaseJson.object(each);
                 all.add(entry.retain("title", "cause", "solution", "links", "score")
                         .put("pattern_id", pattern.patternId())

@@ -1,7 +1,7 @@
 package io.synap.logs.export;
 
 import static io.synap.extension.text.HtmlBuilder.text;
-import static io.synap.logs.export.ReportValueFormat.capital;
+import static io.synap.logs.export.ReportValueFormat.capitalize;
 import static io.synap.logs.export.ReportValueFormat.count;
 import static io.synap.logs.export.ReportValueFormat.duration;
 import static io.synap.logs.export.ReportValueFormat.percent;
@@ -17,8 +17,8 @@ import java.util.List;
  * thread.
  */
 record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport report, ReportValueFormat valueFormat) {
-    void pattern(JsonNode pattern, long most, String kind) {
-        pattern(pattern, pattern.path("count").asLong(), most, kind);
+    void pattern(JsonNode pattern, long largestCount, String cssClass) {
+        pattern(pattern, pattern.path("count").asLong(), largestCount, cssClass);
     }
 
     static long problemCount(JsonNode pattern) {
@@ -26,26 +26,26 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                 .asLong();
     }
 
-    private void pattern(JsonNode pattern, long count, long most, String kind) {
-        row(pattern, count(count), count / (double) report.summary().records(), count / (double) most, kind);
+    private void pattern(JsonNode pattern, long count, long largestCount, String cssClass) {
+        row(pattern, count(count), count / (double) report.summary().records(), count / (double) largestCount, cssClass);
     }
 
-    /** A template beside its figure, its share and its bar. */
-    private void row(JsonNode item, String figure, double share, double length, String kind) {
+    /** Renders a template next to its value, percentage and bar. */
+    private void row(JsonNode item, String formattedValue, double share, double length, String cssClass) {
         html.add("<div class=\"row\">").code(text(item, "template"));
-        html.add("<div class=\"amount\"><b>{}</b> <span>{}</span>", figure, percent(share));
-        SvgCharts.bar(html, length, kind);
+        html.add("<div class=\"amount\"><b>{}</b> <span>{}</span>", formattedValue, percent(share));
+        SvgCharts.bar(html, length, cssClass);
         html.add("</div></div>");
     }
 
-    void problem(JsonNode pattern, long most) {
+    void problem(JsonNode pattern, long largestCount) {
         String severity = text(pattern, "severity");
-        pattern(pattern, problemCount(pattern), most, text(pattern, "category"));
+        pattern(pattern, problemCount(pattern), largestCount, text(pattern, "category"));
         html.add(
                 "<p class=\"facts\"><span class=\"badge {}\">{} severity</span><span>{}</span><span>{}</span></p>",
                 severity,
-                capital(severity),
-                capital(text(pattern, "category")),
+                capitalize(severity),
+                capitalize(text(pattern, "category")),
                 valueFormat.span(
                         pattern.path("first_ms").asLong(),
                         pattern.path("last_ms").asLong()));
@@ -69,7 +69,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                 text(entry, "title"));
         for (String part : List.of("cause", "solution")) {
             if (!text(entry, part).isEmpty()) {
-                html.add("<p><b>{}.</b> <bdi>{}</bdi></p>", capital(part), text(entry, part));
+                html.add("<p><b>{}.</b> <bdi>{}</bdi></p>", capitalize(part), text(entry, part));
             }
         }
         for (JsonNode link : entry.path("links")) {
@@ -124,25 +124,25 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
 
     private void level(JsonNode item) {
         if (item.hasNonNull("template") && LogEntryLevel.of(text(item, "level")) != LogEntryLevel.UNKNOWN) {
-            html.add("<span class=\"badge {}\">{}</span>", text(item, "level"), capital(text(item, "level")));
+            html.add("<span class=\"badge {}\">{}</span>", text(item, "level"), capitalize(text(item, "level")));
         }
     }
 
     void correlation(JsonNode correlation) {
         boolean isOrdered = text(correlation, "direction").equals("first_leads");
-        party(correlation.path("first"));
+        renderCorrelationSide(correlation.path("first"));
         html.add(
                 "<p class=\"link\">{}</p>",
                 isOrdered
                         ? "is followed after about "
                                 + duration(correlation.path("lag_ms").asDouble()) + " by"
                         : "occurs together with");
-        party(correlation.path("second"));
+        renderCorrelationSide(correlation.path("second"));
         html.add("<p>{}</p>", text(correlation, "explanation"));
     }
 
-    private void party(JsonNode party) {
-        html.code(text(party, party.hasNonNull("template") ? "template" : "source_name"));
+    private void renderCorrelationSide(JsonNode side) {
+        html.code(text(side, side.hasNonNull("template") ? "template" : "source_name"));
     }
 
     void bottleneck(JsonNode series) {
@@ -160,18 +160,18 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
             html.add(
                     "<span class=\"badge {}\">{} ×{}</span>",
                     direction.equals("rising") ? "warn" : "info",
-                    capital(direction),
+                    capitalize(direction),
                     ReportValueFormat.digits(series.at("/trend/factor").asDouble()));
         }
         if (!text(series, "name").equals("message")) {
             html.add("<bdi>{}</bdi>", text(series, "name"));
         }
         html.add("<span>{}</span>", count(series.path("count").asLong(), "time"));
-        for (String figure : List.of("p50", "p95", "p99", "max")) {
+        for (String statistic : List.of("p50", "p95", "p99", "max")) {
             html.add(
                     "<span>{} <b>{}</b></span>",
-                    figure.replace("p50", "median"),
-                    duration(series.path(figure + "_ms").asDouble()));
+                    statistic.replace("p50", "median"),
+                    duration(series.path(statistic + "_ms").asDouble()));
         }
         html.add("</p>");
         for (JsonNode change : series.path("change_points")) {

@@ -16,12 +16,12 @@ record ReportValueFormat(ZoneId zone) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 
-    /** @param noun whose plural ends in s */
+    /** @param noun a singular noun whose plural is formed by appending "s" */
     static String count(long number, String noun) {
         return count(number) + " " + noun + (number == 1 ? "" : "s");
     }
 
-    /** Never 0 % for some, or 100 % for not all. */
+    /** Formats a fraction as a percentage. A value strictly between 0 and 1 is never rounded to 0 % or 100 %. */
     static String percent(double share) {
         if (share > 0 && share < 0.001) {
             return "<\u00a00.1\u00a0%";
@@ -40,7 +40,7 @@ record ReportValueFormat(ZoneId zone) {
                 .toPlainString();
     }
 
-    static String capital(String word) {
+    static String capitalize(String word) {
         return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
     }
 

@@ -15,7 +15,10 @@ import java.util.Map;
 final class SvgCharts {
     private static final int TOP = 24;
     private static final int BOTTOM = 184;
-    /** With more steps than this, the empty ones included, long pauses are left out: one wrong time would flatten all others. */
+    /**
+     * If a timeline has more steps than this, including empty ones, long gaps are collapsed. Otherwise one wrong
+     * timestamp would squeeze all other bars.
+     */
     private static final int SLOTS_MAX = 240;
 
     private static final int SLOTS_MIN = 8;
@@ -25,20 +28,20 @@ final class SvgCharts {
 
     private SvgCharts() {}
 
-    /** @param kind the class that gives its colour */
-    static void bar(HtmlBuilder html, double share, String kind) {
+    /** @param cssClass the CSS class that sets the bar's colour */
+    static void bar(HtmlBuilder html, double share, String cssClass) {
         html.add(
                 "<svg class=\"bar\" aria-hidden=\"true\"><rect class=\"track\" width=\"100%\" height=\"100%\""
                         + " rx=\"3\"/><rect class=\"{}\" width=\"{}\" height=\"100%\" rx=\"3\"/></svg>",
-                kind, percent(Math.max(share, 0.008)));
+                cssClass, percent(Math.max(share, 0.008)));
     }
 
-    /** One bar for each name, which is also its class. */
-    static void shares(HtmlBuilder html, String what, List<Map.Entry<String, Long>> counts) {
+    /** Draws one bar per entry. The entry's name is also its CSS class. */
+    static void shares(HtmlBuilder html, String ariaLabel, List<Map.Entry<String, Long>> counts) {
         double total = counts.stream().mapToLong(Map.Entry::getValue).sum();
-        html.add("<table class=\"shares\" aria-label=\"{}\">", what);
+        html.add("<table class=\"shares\" aria-label=\"{}\">", ariaLabel);
         for (Map.Entry<String, Long> each : counts) {
-            html.add("<tr><th scope=\"row\">{}</th><td>", ReportValueFormat.capital(each.getKey()));
+            html.add("<tr><th scope=\"row\">{}</th><td>", ReportValueFormat.capitalize(each.getKey()));
             bar(html, each.getValue() / total, each.getKey());
             html.add(
                     "</td><td>{}</td><td>{}</td></tr>",
@@ -62,7 +65,7 @@ final class SvgCharts {
         for (int half = 0; half <= 2; half++) {
             int y = BOTTOM - half * (BOTTOM - TOP) / 2;
             html.add("<line x2=\"100%\" y1=\"{}\" y2=\"{}\"/>", y, y)
-                    .add("<text x=\"-6\" y=\"{}\" text-anchor=\"end\">{}</text>", y + 4, brief(scale / 2 * half));
+                    .add("<text x=\"-6\" y=\"{}\" text-anchor=\"end\">{}</text>", y + 4, abbreviate(scale / 2 * half));
         }
         double width = 1.0 / Math.max(SLOTS_MIN, slots.size());
         double left = (1 - width * slots.size()) / 2;
@@ -105,7 +108,7 @@ final class SvgCharts {
                 .add("</p>");
     }
 
-    /** The steps with the empty ones between them. A slot without a width stands for a long pause. */
+    /** Fills the gaps between the steps with empty slots. A zero-width slot represents a collapsed gap. */
     private static List<Step> slots(List<Step> steps) {
         long width = steps.getFirst().widthMs();
         boolean fits = (steps.getLast().startMs() - steps.getFirst().startMs()) / width < SLOTS_MAX;
@@ -125,12 +128,12 @@ final class SvgCharts {
         return slots;
     }
 
-    private static void column(HtmlBuilder html, String kind, double x, double width, double share) {
+    private static void column(HtmlBuilder html, String cssClass, double x, double width, double share) {
         if (share > 0) {
             long height = Math.max(2, Math.round(share * (BOTTOM - TOP)));
             html.add(
                     "<rect class=\"{}\" x=\"{}\" width=\"{}\" y=\"{}\" height=\"{}\"/>",
-                    kind,
+                    cssClass,
                     percent(x + width * 0.1),
                     percent(width * 0.8),
                     BOTTOM - height,
@@ -145,7 +148,7 @@ final class SvgCharts {
         for (int i = 0; i < labels; i++) {
             int index = labels == 1 ? 0 : Math.round(i * (slots.size() - 1f) / (labels - 1));
             long start = slots.get(index).startMs();
-            // The outer labels end with their bars. A narrow page hides every second one.
+            // The outer labels align with the outer edges of their bars. A narrow page hides every second label.
             double side = labels == 1 ? 0.5 : i == 0 ? 0 : i == labels - 1 ? 1 : 0.5;
             String x = percent(left + (index + side) * width);
             html.add(
@@ -161,7 +164,7 @@ final class SvgCharts {
         }
     }
 
-    /** A round, even number that is at least this one. */
+    /** Returns the top of the y-axis: a round, even number of at least {@code max}. */
     private static long scale(long max) {
         for (long power = 1; ; power *= 10) {
             for (int factor : new int[] {2, 4, 6, 8, 10, 12, 16}) {
@@ -172,7 +175,7 @@ final class SvgCharts {
         }
     }
 
-    private static String brief(long number) {
+    private static String abbreviate(long number) {
         return number >= 1_000_000
                 ? ReportValueFormat.digits(number / 1e6) + "M"
                 : number >= 1000 ? ReportValueFormat.digits(number / 1e3) + "k" : Long.toString(number);

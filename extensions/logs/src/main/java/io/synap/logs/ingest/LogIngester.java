@@ -23,21 +23,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the lines of one source into compressed batches, and appends these to the input of a project. Every protocol
- * uses it, so it applies the limits for a line. Confined to one thread at a time, which may wait.
+ * Collects the lines of one source into compressed batches and appends them to the project's input room. All ingest
+ * protocols use this class, so it enforces the per-line limits. Confined to one thread at a time; methods may block.
  */
 public final class LogIngester {
-    /** With their names. */
+    /** The limit on the total length of a line's attribute names and values. */
     public static final int ATTRIBUTE_CHARS_MAX = 32 << 10;
 
     public static final int ATTRIBUTES_MAX = 128;
 
-    /** A stream has the names of its labels. */
+    /** The length limit of a stream name, which can include label names. */
     private static final int STREAM_CHARS_MAX = 8 << 10;
-    /** One command appends them. */
+    /** The limit on pending batches, which are all appended by a single command. */
     private static final int BATCHES_MAX = 1000;
 
-    /** The commits of other projects free capacity too. */
+    /** Capacity is polled, because commits of other projects can also free it. */
     private static final Duration CAPACITY_POLL_INTERVAL = Duration.ofMillis(200);
 
     private static final Set<String> FILE_PROTOCOLS = Set.of("upload", "file");
@@ -94,7 +94,7 @@ public final class LogIngester {
         batchChars += line.text().length() + line.stream().length() + countChars(line.attributes());
     }
 
-    /** Counts lines that were cut or lost before they came here. */
+    /** Counts lines that were truncated or lost before reaching the ingester. */
     public void countProblem(IngestProblem problem, long count) {
         if (count > 0) {
             batchProblems.merge(problem, count, Long::sum);
@@ -123,7 +123,7 @@ public final class LogIngester {
         return batches.size();
     }
 
-    /** Whether the worker is so far behind that nothing should be appended. */
+    /** Whether backpressure applies: the worker's backlog exceeds its limit, or the storage budget is exhausted. */
     public boolean isBacklogFull() {
         boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax()
                 || store.storageBudget().freeBytes(rooms.input().name()) <= 0;
@@ -205,14 +205,14 @@ public final class LogIngester {
                 && countChars(attributes) <= ATTRIBUTE_CHARS_MAX) {
             return line;
         }
-        Map<String, String> kept = new LinkedHashMap<>();
+        Map<String, String> truncatedAttributes = new LinkedHashMap<>();
         long remainingChars = ATTRIBUTE_CHARS_MAX;
         for (Map.Entry<String, String> attribute : attributes.entrySet()) {
             long remaining = remainingChars - attribute.getKey().length();
-            if (remaining > 0 && kept.size() < ATTRIBUTES_MAX) {
-                // A long value leaves capacity for those after it.
+            if (remaining > 0 && truncatedAttributes.size() < ATTRIBUTES_MAX) {
+                // A value gets at most half of the remaining budget, which leaves space for later attributes.
                 String value = TextTruncation.truncate(attribute.getValue(), (int) (remaining + 1) / 2);
-                kept.put(attribute.getKey(), value);
+                truncatedAttributes.put(attribute.getKey(), value);
                 remainingChars = remaining - value.length();
             }
         }
@@ -220,8 +220,8 @@ public final class LogIngester {
         String stream = TextTruncation.truncate(line.stream(), STREAM_CHARS_MAX);
         countProblem(
                 IngestProblem.CUT,
-                text.equals(line.text()) && stream.equals(line.stream()) && kept.equals(attributes) ? 0 : 1);
-        return new RawLogLine(text, stream, line.timeNanos(), kept, line.whole());
+                text.equals(line.text()) && stream.equals(line.stream()) && truncatedAttributes.equals(attributes) ? 0 : 1);
+        return new RawLogLine(text, stream, line.timeNanos(), truncatedAttributes, line.whole());
     }
 
     private static long countChars(Map<String, String> attributes) {

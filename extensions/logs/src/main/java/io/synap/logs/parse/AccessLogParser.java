@@ -6,7 +6,7 @@ import java.util.Arrays;
  * Parses the Common and Combined Log Formats. The message starts with the request, and the status decides the level.
  */
 final class AccessLogParser {
-    /** The client, the identity and the user; a virtual host can stand before them. */
+    /** The fields before the timestamp: client, identity and user. A virtual host may precede them. */
     private static final int WORDS_MIN = 3;
 
     private static final int STATUS_CHARS = 3;
@@ -14,7 +14,7 @@ final class AccessLogParser {
 
     private AccessLogParser() {}
 
-    /** Whether the line has that format; if not, the builder is unchanged. */
+    /** Parses an access log line. Returns false and leaves the builder unchanged for other formats. */
     static boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
         int close = line.indexOf("] \"");
         int open = close < 0 ? -1 : line.lastIndexOf('[', close);
@@ -52,7 +52,10 @@ final class AccessLogParser {
         return true;
     }
 
-    /** Many configurations of nginx append $request_time, which has three decimal places, or pairs. */
+    /**
+     * Reads trailing fields. Many nginx configurations append $request_time, with three decimal places, or key=value
+     * pairs.
+     */
     private static void readSuffix(String line, int from, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
         for (int position = CharScanner.blanksEnd(line, from), i = 0; position < line.length() && i < SUFFIX_WORDS_MAX; i++) {
             int end = line.charAt(position) == '"' ? CharScanner.quoteEnd(line, position + 1) + 1 : CharScanner.wordEnd(line, position);

@@ -9,7 +9,7 @@ public final class CharScanner {
 
     private CharScanner() {}
 
-    /** Zero beyond the end. */
+    /** Returns the character at the index, or NUL past the end. */
     static char at(String text, int index) {
         return index < text.length() ? text.charAt(index) : 0;
     }
@@ -22,7 +22,7 @@ public final class CharScanner {
         return c >= 'A' && c <= 'Z';
     }
 
-    /** Of ASCII. */
+    /** Whether the character is an ASCII letter. */
     static boolean isLetter(char c) {
         return (c >= 'a' && c <= 'z') || isUpper(c);
     }
@@ -80,7 +80,7 @@ public final class CharScanner {
         return Math.min(next, text.length());
     }
 
-    /** A part of a text with the escapes of JSON replaced. Other backslashes stay, as in a path of Windows. */
+    /** Returns a substring with JSON escapes decoded. Other backslashes are kept, as in a Windows path. */
     static String unescape(String text, int from, int to) {
         int backslash = text.indexOf('\\', from, to);
         if (backslash < 0) {
@@ -117,7 +117,7 @@ public final class CharScanner {
         return end < 0 ? text : text.substring(0, end > 0 && text.charAt(end - 1) == '\r' ? end - 1 : end);
     }
 
-    /** Removes the sequences that set the colours of a terminal, erase its text or move its cursor. */
+    /** Strips ANSI escape sequences that set colours, erase text or move the cursor. */
     static String withoutColours(String text) {
         int escape = text.indexOf(ESCAPE);
         if (escape < 0) {
@@ -130,7 +130,7 @@ public final class CharScanner {
             while (end - escape <= COLOUR_CHARS_MAX && at(text, end) >= '0' && at(text, end) <= '?') {
                 end++;
             }
-            // tput also chooses ASCII when it resets the colours.
+            // When tput resets the colours, it also emits ESC ( B to select ASCII.
             if ((at(text, escape + 1) == '[' && isLetter(at(text, end))) || text.startsWith("(B", escape + 1)) {
                 plain.append(text, next, escape);
                 next = end + 1;

@@ -7,7 +7,7 @@ final class ContainerLineUnwrapper {
     private static final int TIMESTAMP_CHARS = "2026-03-01T10:00:00.123456789Z".length();
 
     private final TimestampParser timestampParser;
-    /** Whether a line has proved that the stream has such prefixes. */
+    /** Whether an earlier line has shown that the stream has container name prefixes. */
     private boolean hasNamePrefixes;
 
     private boolean hasTimestampPrefixes;
@@ -95,7 +95,10 @@ final class ContainerLineUnwrapper {
         return true;
     }
 
-    /** A program can write such a time itself, so only a second header or a stack frame after it proves the option. */
+    /**
+     * Strips the prefix added by --timestamps. A program can write the same format itself, so it counts as a prefix
+     * only once a second header or a stack frame follows it.
+     */
     private void unwrapTimestamp(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         if (CharScanner.at(line, TIMESTAMP_CHARS - 1) != 'Z' || CharScanner.at(line, TIMESTAMP_CHARS) > ' ') {

@@ -39,7 +39,7 @@ final class CsvExportSplitter extends ExportSplitter {
         timeColumn = findColumn(Set.of("time"));
     }
 
-    /** Null unless one of the first lines is a header row. */
+    /** Returns a splitter if one of the first lines is a header row; otherwise null. */
     static @Nullable CsvExportSplitter of(EncodedText start) {
         List<String> titles = new ArrayList<>();
         int from = start.blanksEnd(0);
@@ -87,7 +87,7 @@ final class CsvExportSplitter extends ExportSplitter {
                 row != null && rows < SAMPLE_ROWS;
                 row = probe.readRow(start.blanksEnd(row.end))) {
             if (knownColumnKinds == 0 && rows == 0 && areColumnNames(row.cells)) {
-                // This row has the names, below headings for groups of columns.
+                // This row is the real header; the candidate above it only labels column groups.
                 return null;
             }
             int extra = row.cells.size() - names.cells.size();
@@ -177,14 +177,14 @@ final class CsvExportSplitter extends ExportSplitter {
         return null;
     }
 
-    /** An empty row, the header, or what Excel and PowerShell write above it. */
+    /** Whether the row is empty, the header, or an Excel or PowerShell preamble. */
     private boolean isSkipped(List<String> cells) {
         String joined = String.join("", cells);
         return !cells.isEmpty()
                 && (joined.isEmpty() || cells.equals(header) || joined.equals("sep=") || joined.startsWith("#TYPE "));
     }
 
-    /** Null if it needs more input. */
+    /** Reads one row, or returns null if more input is needed. */
     private @Nullable Row readRow(int from) {
         List<String> cells = new ArrayList<>();
         int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
@@ -218,7 +218,7 @@ final class CsvExportSplitter extends ExportSplitter {
             if (index > limit || !endsCell(index)) {
                 return malformed(from, lastLine);
             }
-            // Unquoted separators in a last column with the message are a part of it.
+            // If the message is the last column, unquoted separators belong to its text.
             index = !isQuoted && cells.size() == messageColumn && messageColumn == header.size() - 1
                     ? Math.max(index, text.lineEnd(start))
                     : index;

@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
-/** A part of a file, indexed by code units. The punctuation of JSON and CSV is one unit in every supported encoding. Immutable. */
+/**
+ * A chunk of a file, indexed by code unit. JSON and CSV punctuation is one unit in every supported encoding. Immutable.
+ */
 public final class EncodedText {
-    /** The unit after the last one. */
+    /** The value returned for an index past the end. */
     static final int END = -1;
 
-    /** Whether the file ends with this part. */
+    /** Whether the file ends with this chunk. */
     final boolean isLastChunk;
 
     final int unitBytes;
@@ -68,7 +70,7 @@ public final class EncodedText {
         return end;
     }
 
-    /** Whether the unit at this index is in a later part. */
+    /** Whether the index lies in a later chunk. */
     boolean needsMoreInput(int index) {
         return index >= length && !isLastChunk;
     }

@@ -1,8 +1,8 @@
 package io.synap.logs.parse;
 
 /**
- * Gives an entry of an uploaded file the time of the entry before it, if it has none. The time of the upload says
- * nothing about the entry. Confined to one thread at a time.
+ * Lets an uploaded file's entries without a timestamp inherit the previous entry's, because the upload time is
+ * unrelated to them. Confined to one thread at a time.
  */
 public final class EntryTimeInheritance {
     private long lastNanos;
@@ -12,9 +12,9 @@ public final class EntryTimeInheritance {
         this.lastNanos = lastNanos;
     }
 
-    /** Takes the entries in their order. */
+    /** Fills in a missing timestamp. Call in entry order. */
     public ParsedLogEntry apply(ParsedLogEntry entry) {
-        ParsedLogEntry timed = entry.orAt(lastNanos);
+        ParsedLogEntry timed = entry.withDefaultTime(lastNanos);
         lastNanos = timed.timeNanos();
         return timed;
     }

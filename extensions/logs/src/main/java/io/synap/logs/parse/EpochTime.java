@@ -18,7 +18,7 @@ final class EpochTime {
         return isTime ? CharScanner.decimalEnd(line, from) : -1;
     }
 
-    /** The time of a text that is a number, also in the /Date(…)/ of .NET; else 0. */
+    /** Parses a numeric timestamp or .NET's /Date(…)/ to epoch nanoseconds; returns 0 for other text. */
     static long nanos(String value) {
         int start = "/Date(".length();
         return value.startsWith("/Date(")
@@ -26,7 +26,10 @@ final class EpochTime {
                 : nanos(value, 0, value.length());
     }
 
-    /** The time of a number with 9 to 19 digits, and perhaps a fraction or an exponent. Its size tells its unit. */
+    /**
+     * Parses a number with 9 to 19 digits and an optional fraction or exponent. The unit is inferred from its
+     * magnitude.
+     */
     static long nanos(String value, int from, int to) {
         int point = Math.min(to, CharScanner.digitsEnd(value, from));
         int digits = point - from;

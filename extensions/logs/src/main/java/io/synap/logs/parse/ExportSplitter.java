@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #offset} from its {@link #save saved} state. Confined to one thread.
  */
 public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExportSplitter {
-    /** The lookahead for the end of an entry. A part of 1 MiB always makes progress. */
+    /** The lookahead limit for the end of an entry. It guarantees progress with 1 MiB chunks. */
     static final int ENTRY_UNITS_MAX = 256 << 10;
 
     private static final int[] STRING_CHARS_MAX = {32 << 10, 4 << 10, 128};
@@ -34,18 +34,18 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
                 : JsonExportSplitter.ofSaved(saved);
     }
 
-    /** Continues in another part. */
+    /** Continues with the next chunk, at this byte offset. */
     public void open(EncodedText chunk, int offsetBytes) {
         text = chunk;
         position = offsetBytes / chunk.unitBytes;
     }
 
-    /** Null if the part has no further complete entry. */
+    /** Returns the next entry, or null if the chunk has no further complete entry. */
     public abstract @Nullable String next();
 
     public abstract String save();
 
-    /** The first byte of the part that is not consumed. */
+    /** The offset of the chunk's first unconsumed byte. */
     public final int offset() {
         return position * text.unitBytes;
     }

@@ -13,7 +13,7 @@ final class HttpRequestFields {
 
     private HttpRequestFields() {}
 
-    /** A proxy writes 0 or -1 if there was no response. */
+    /** Maps an HTTP status to a log level. A proxy logs 0 or -1 if there was no response. */
     static LogEntryLevel level(String status) {
         if (status.length() != 3 || CharScanner.digitsEnd(status, 0) != 3 || status.charAt(0) == '0') {
             return status.startsWith("0") || status.equals("-1") ? LogEntryLevel.WARN : LogEntryLevel.UNKNOWN;
@@ -22,7 +22,7 @@ final class HttpRequestFields {
         return first == '5' ? LogEntryLevel.ERROR : first == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
     }
 
-    /** As the Common Log Format has it. */
+    /** Formats the request and status as in the Common Log Format. */
     static String message(LogEntryBuilder entryBuilder) {
         String request =
                 entryBuilder.field("method") + " " + entryBuilder.field("path") + " " + entryBuilder.field("protocol");
@@ -46,7 +46,7 @@ final class HttpRequestFields {
         entryBuilder.fieldIfPresent("protocol", last > first ? line.substring(last + 1, to) : "");
     }
 
-    /** @param defaultUnit of a number that has none */
+    /** @param defaultUnit the unit assumed for a bare number */
     static void addDuration(String value, String defaultUnit, LogEntryBuilder entryBuilder) {
         int end = CharScanner.decimalEnd(value, 0);
         double microsPerUnit =
@@ -99,7 +99,10 @@ final class HttpRequestFields {
         return LogEntryLevel.UNKNOWN;
     }
 
-    /** The first number that can be a status. One after a word, as in "took 500", or before a unit is none. */
+    /**
+     * Returns the first plausible HTTP status. Skips numbers after an unrelated word, as in "took 500", or before a
+     * unit.
+     */
     private static String findStatus(String line, int from, int to) {
         for (int index = from; index < to; index++) {
             char first = line.charAt(index);

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Splits JSON arrays, arrays in an envelope such as {@code {"Records":[…]}}, and sequences of objects. Confined to one thread. */
 final class JsonExportSplitter extends ExportSplitter {
-    /** An array with another name has entries if its first object has a time. */
+    /** The usual names of an envelope's entry array. Any other array qualifies if its first object has a timestamp. */
     private static final Set<String> ARRAY_NAMES = Set.of("records", "events", "logevents", "entries", "logs", "hits");
 
     private static final int NAME_CHARS_MAX = 16;
@@ -26,14 +26,14 @@ final class JsonExportSplitter extends ExportSplitter {
 
     /** The number of open brackets. Input is skipped while it differs from {@link #entryDepth}. */
     private int depth;
-    /** 0 outside of all arrays, or {@link #IN_ENVELOPE}. */
+    /** The nesting depth of entries: 0 outside all arrays, or {@link #IN_ENVELOPE} while searching an envelope. */
     private int entryDepth;
 
     private boolean inString;
     /** The start of the last skipped string, in lower case. */
     private final StringBuilder lastString = new StringBuilder();
 
-    /** False for JSON lines, and for a text that only starts with JSON. */
+    /** Whether the file is a JSON export. False for JSON Lines, and for text that merely starts with JSON. */
     static boolean matches(EncodedText start) {
         int from = start.blanksEnd(0);
         int first = start.at(from);
@@ -59,7 +59,7 @@ final class JsonExportSplitter extends ExportSplitter {
         if (isIndented || (after != EncodedText.END && next < lineEnd)) {
             return true;
         }
-        // JSON lines would lose the fields beside their array.
+        // Treating JSON Lines as envelopes would drop the fields next to the array.
         return isEnvelope(start, from, value.end) && (after != '{' || wrapsArray(start.decode(from, value.end)));
     }
 
@@ -98,7 +98,7 @@ final class JsonExportSplitter extends ExportSplitter {
         return entry;
     }
 
-    /** Stays at the position if it needs more input. */
+    /** Consumes one token and returns it if it is an entry. Does not advance if more input is needed. */
     private @Nullable String readToken() {
         int unit = text.at(position);
         if (unit <= ' ' || unit == ',' || unit == '}' || text.skipByteOrderMark(position) > position) {
@@ -141,7 +141,7 @@ final class JsonExportSplitter extends ExportSplitter {
         String json = text.decode(from, value.end);
         isTruncated = value.ending != Ending.COMPLETE;
         if (isTruncated) {
-            // That opens the value, so the next call skips all of it.
+            // Consume the opening character, so that the next call skips the rest of the value.
             skip();
         } else {
             position = value.end;
@@ -205,7 +205,7 @@ final class JsonExportSplitter extends ExportSplitter {
         position++;
     }
 
-    /** Whether an object has an array of entries, and is no entry itself. */
+    /** Whether an object wraps an array of entries and is not itself an entry. */
     static boolean isEnvelope(EncodedText text, int from, int end) {
         JsonExportSplitter probe = new JsonExportSplitter();
         probe.text = text;
@@ -237,7 +237,7 @@ final class JsonExportSplitter extends ExportSplitter {
         return parseLine(compact(text.decode(from, end), LogEntryBuilder.VALUE_CHARS_MAX));
     }
 
-    /** Finds the end of a string, an object or an array. It checks just enough syntax to notice an entry that breaks off. */
+    /** Finds the end of a string, object or array. Checks just enough syntax to detect a truncated entry. */
     private static Extent extent(EncodedText text, int from) {
         StringBuilder openBrackets = new StringBuilder();
         boolean quoted = false;

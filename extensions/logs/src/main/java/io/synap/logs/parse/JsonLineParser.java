@@ -4,7 +4,7 @@ package io.synap.logs.parse;
 final class JsonLineParser {
     static final String FORMAT = "json";
 
-    /** An object that lies deeper is one field, as an array is. */
+    /** The deepest level that is flattened. A deeper object is kept as one field, like an array. */
     private static final int DEPTH_MAX = 5;
 
     private final String text;
@@ -17,9 +17,9 @@ final class JsonLineParser {
     }
 
     /**
-     * Whether the text from this index on is an object; if not, the builder is unchanged.
+     * Parses a JSON object at this index. Returns false and leaves the builder unchanged if there is none.
      *
-     * @param takesMessage false if the builder has its message
+     * @param takesMessage false if the builder already has its message
      */
     static boolean read(
             String text, int start, LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
@@ -44,7 +44,7 @@ final class JsonLineParser {
         return true;
     }
 
-    /** False if it is malformed or cut. */
+    /** Returns false if the object is malformed or truncated. */
     private boolean readObject(String prefix, int depth) {
         position++;
         if (skip('}')) {
@@ -93,7 +93,7 @@ final class JsonLineParser {
         }
     }
 
-    /** The names of its fields are the message of a well-formed object that has none. */
+    /** Builds a synthetic message from the field names, for a well-formed object without a message field. */
     private String messageFromFieldNames() {
         StringBuilder names = new StringBuilder();
         position++;
@@ -107,7 +107,7 @@ final class JsonLineParser {
         return CharScanner.firstLine(names.toString());
     }
 
-    /** Reads on after the opening quote. */
+    /** Reads a string whose opening quote has been consumed. */
     private String readString() {
         int start = position;
         int end = CharScanner.quoteEnd(text, start);

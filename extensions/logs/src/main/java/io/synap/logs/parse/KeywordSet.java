@@ -28,12 +28,12 @@ public final class KeywordSet {
         }
     }
 
-    /** Whether a part of a text is one of the words. */
+    /** Whether the substring is one of the words. */
     public boolean contains(String text, int from, int to) {
         return group(text, from, to) >= 0;
     }
 
-    /** The index of the group that has a part of a text; -1 if none has it. */
+    /** Returns the index of the group that contains the substring, or -1. */
     int group(String text, int from, int to) {
         if (from >= to || to - from > CHARS_MAX) {
             return -1;
@@ -42,7 +42,7 @@ public final class KeywordSet {
         return keys[slot] == 0 ? -1 : groups[slot];
     }
 
-    /** That of the key, or the free one where it belongs. */
+    /** Returns the key's slot, or the empty slot where linear probing ends. */
     private int slot(long key) {
         int slot = (int) ((key * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - SLOT_BITS));
         while (keys[slot] != 0 && keys[slot] != key) {

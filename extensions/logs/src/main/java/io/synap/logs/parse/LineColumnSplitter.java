@@ -1,22 +1,22 @@
 package io.synap.logs.parse;
 
 /**
- * Splits off the first columns of a line, on demand. Blanks separate them, but a time or a pair of brackets is one
- * column with all its blanks. Confined to one thread.
+ * Lazily splits off the leading columns of a line. Whitespace separates columns, except inside a timestamp or brackets.
+ * Confined to one thread.
  */
 final class LineColumnSplitter {
     enum Kind {
         TIME,
         LEVEL,
-        /** Digits, also with signs between them. */
+        /** Digits, optionally mixed with punctuation. */
         NUMBER,
         BRACKETED,
         /** Ends in a colon, as the name of a program or a logger does. */
         TAG,
         PUNCTUATION,
-        /** A word with digits or signs in it, such as a host or a class. */
+        /** A word that contains digits or punctuation, such as a host or class name. */
         NAME,
-        /** Messages consist mostly of such columns. */
+        /** A plain word, typical of message text. */
         WORD
     }
 
@@ -24,21 +24,21 @@ final class LineColumnSplitter {
 
     /** Brackets that are further apart are not one column. */
     private static final int BRACKETED_CHARS_MAX = 256;
-    /** The levels that a sentence seldom has. */
+    /** The level names that rarely occur in message text. */
     private static final KeywordSet UNAMBIGUOUS_LEVELS = new KeywordSet("info debug warn notice");
 
     private final TimestampParser timestampParser;
     private final int[] starts = new int[COUNT_MAX];
     private final int[] ends = new int[COUNT_MAX];
     private final Kind[] kinds = new Kind[COUNT_MAX];
-    /** Of the columns that are one. */
+    /** The parsed level of each LEVEL column. */
     private final LogEntryLevel[] levels = new LogEntryLevel[COUNT_MAX];
 
     private String line = "";
     private char separator;
     private int count;
     private int next;
-    /** Of the first column that is a time. */
+    /** The value of the first TIME column; 0 if none has been read. */
     private long timeNanos;
 
     private boolean isTimeExact;
@@ -118,12 +118,15 @@ final class LineColumnSplitter {
         return line.substring(CharScanner.blanksEnd(line, end));
     }
 
-    /** That of the first time. */
+    /** The shape of the first TIME column. */
     TimestampParser.Shape shape() {
         return shape;
     }
 
-    /** Whether a message would hardly have this column: an evident level, a name with a process id, a class before a colon. */
+    /**
+     * Whether the column is unlikely to be message text: an unambiguous level, a name with a process id, or a class
+     * before a colon.
+     */
     boolean isClearlyHeader(int index) {
         int start = starts[index];
         int end = lastChar(index) == ':' ? ends[index] - 1 : ends[index];
@@ -168,7 +171,7 @@ final class LineColumnSplitter {
         return open >= from && open < to - 2 && line.charAt(open) == '[' && line.charAt(to - 1) == ']' ? open : -1;
     }
 
-    /** Gives the time, the level, the logger and the thread in so many columns to a builder. */
+    /** Copies the time, level, logger and thread from the first {@code columnCount} columns to the builder. */
     void applyTo(LogEntryBuilder entryBuilder, int columnCount) {
         boolean hasLevel = false;
         for (int i = 0; i < columnCount; i++) {
@@ -201,7 +204,10 @@ final class LineColumnSplitter {
         }
     }
 
-    /** Brackets hold a process id, the ids of a trace, a class or a thread. What stands outside of them is a logger. */
+    /**
+     * Interprets bracketed text as a process id, trace ids, a class or a thread. Text outside the brackets is the
+     * logger.
+     */
     private void applyBracketed(LogEntryBuilder entryBuilder, int start, int end) {
         int open = processIdStart(start, end);
         if (open >= 0) {
@@ -230,7 +236,6 @@ final class LineColumnSplitter {
         }
     }
 
-    /** Whether it has no letter. */
     private boolean hasNoLetter(int from, int to) {
         for (int i = from; i < to; i++) {
             if (Character.isLetter(line.charAt(i))) {
@@ -354,7 +359,7 @@ final class LineColumnSplitter {
         return last == ':' && end - start > 1 ? Kind.TAG : hasDigit ? Kind.NUMBER : Kind.PUNCTUATION;
     }
 
-    /** Whether it has only letters, and perhaps the sign that ends a clause. */
+    /** Whether the range has only letters, apart from an optional trailing punctuation mark. */
     private boolean isPlain(int from, int to) {
         for (int i = from; i < to; i++) {
             char c = line.charAt(i);

@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A compiled pattern of a line: text, {@code %{name:type}}, {@code %(a%|b%)} and {@code %(a%)?}. It is a graph without cycles, so
- * its length bounds the depth of a match. Not changed after its construction; thread-safe.
+ * A compiled line pattern of literal text, {@code %{name:type}}, {@code %(a%|b%)} and {@code %(a%)?}. The node graph is
+ * acyclic, so the pattern length bounds the recursion depth of a match. Effectively immutable; thread-safe.
  */
 final class LinePattern {
     static final int CHARS_MAX = 2_048;
-    /** Tables by character have one slot for all that are not ASCII. The end of the line is 0. */
+    /**
+     * The size of per-character tables: one slot per ASCII character, and one for all others. Slot 0 stands for the end
+     * of the line.
+     */
     static final int SLOTS = 129;
 
     private static final int DEPTH_MAX = 8;
@@ -31,9 +34,9 @@ final class LinePattern {
         TIME,
         LEVEL,
         PAIRS,
-        /** The rest of the line, which the pattern then goes on to match. */
+        /** Lookahead: captures the rest of the line without consuming it. */
         AHEAD,
-        // A pattern cannot name the types from here on.
+        // This type and the following ones are internal; a pattern cannot name them.
         ONE_OF,
         TEXT,
         BLANKS,

@@ -16,7 +16,7 @@ final class LinePatternMatcher {
     private record Capture(Node node, int from, int to) {}
 
     private final TimestampParser timestampParser;
-    /** Of the last match, the last one first. */
+    /** The captures of the last match, in reverse order. */
     private final List<Capture> captures = new ArrayList<>();
 
     private String line = "";
@@ -26,7 +26,7 @@ final class LinePatternMatcher {
         this.timestampParser = timestampParser;
     }
 
-    /** Lets go of the last line. */
+    /** Drops the reference to the last line. */
     void clear() {
         line = "";
     }
@@ -48,7 +48,7 @@ final class LinePatternMatcher {
         return match(format, pattern.start, 0);
     }
 
-    /** Passes on what the last match has captured. */
+    /** Copies the captures of the last match to {@code values}. */
     void applyTo(LogFormatValues values) {
         for (int i = captures.size() - 1; i >= 0; i--) {
             Capture capture = captures.get(i);

@@ -10,7 +10,7 @@ final class Log4jLayoutParser {
 
     private Log4jLayoutParser() {}
 
-    /** Whether the line has such a layout; if not, the builder is unchanged. */
+    /** Parses a Log4j-style header. Returns false and leaves the builder unchanged if the line has none. */
     static boolean read(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         return (line.is(0, Kind.TIME) || line.is(0, Kind.LEVEL) || line.is(0, Kind.BRACKETED))
                 && readHeader(line, entryBuilder);
@@ -55,7 +55,7 @@ final class Log4jLayoutParser {
         return false;
     }
 
-    /** Logback writes the pairs of an entry between two dashes: {@code c.e.Shop -id="7"- message}. */
+    /** Reads the key=value pairs that Logback writes between two dashes: {@code c.e.Shop -id="7"- message}. */
     private static boolean applyHeaderWithPairs(LineColumnSplitter line, int loggerIndex, LogEntryBuilder entryBuilder) {
         String text = line.line();
         int start = line.end(loggerIndex) + 2;

@@ -7,16 +7,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry while it is parsed. Formats can be nested, as JSON in syslog is. The outer one names the format, and the values of the
- * inner one win. Confined to one thread.
+ * The mutable state of a log entry during parsing. Formats can be nested, such as JSON in syslog: the outer format
+ * gives the name, and the inner format's values take precedence. Confined to one thread.
  */
 final class LogEntryBuilder {
     static final int FIELDS_MAX = 64;
     static final int NAME_CHARS_MAX = 128;
     static final int VALUE_CHARS_MAX = 4_096;
-    /** The field that tells that others were cut or left out. */
+    /** The marker field that is set when other fields were truncated or dropped. */
     static final String FIELDS_CUT_MARKER = "log.fields_cut";
-    /** The format of a text that is the message alone, because its protocol has the time or the level. */
+    /** The format name for a bare message whose time or level comes from the ingest protocol. */
     static final String MESSAGE_FORMAT = "message";
 
     /** The rest of the first line. */
@@ -29,15 +29,15 @@ final class LogEntryBuilder {
     String thread = "";
     String traceId = "";
     String spanId = "";
-    /** Whether the message is a whole line of a program in a container. */
+    /** Whether the message is a program's complete line, unwrapped from a container log format. */
     boolean isWrapped;
-    /** Whether the message stands for JSON that has none. */
+    /** Whether the message was synthesized for JSON without a message field. */
     boolean hasSyntheticMessage;
-    /** Whether the runtime of the container has split that line, and more of it follows. */
+    /** Whether the container runtime split the line, and more of it follows. */
     boolean isPartial;
     /** Whether the line has no known format, and starts with neither a time nor a level. */
     boolean isBare;
-    /** Whether the level may only tell standard output from standard error, so that one in the text wins. */
+    /** Whether the level may only reflect stdout versus stderr, so a level in the text takes precedence. */
     boolean isLevelFromOutputStream;
     /** Whether the time is a time of day after other columns, which can hold its date. */
     boolean lacksDate;
@@ -45,17 +45,17 @@ final class LogEntryBuilder {
     boolean hasNoHeader;
     /** Whether its format writes each entry as one line, as JSON and access logs do. */
     boolean isOneLine;
-    /** Whether a row of a table of formats has matched. */
+    /** Whether a built-in or project format definition has matched. */
     boolean matchesDefinedFormat;
     /** The container that a prefix of the line names; else empty. */
     String container = "";
     /** The line of a program, if it has no known format; else empty. */
     String unknownLine = "";
-    /** The first further line that is not empty. It is the message if the first line has only a header. */
+    /** The first non-empty continuation line. It becomes the message if the first line is only a header. */
     String secondLine = "";
     /** The formats of the project. */
     LogFormats projectFormats = LogFormats.NONE;
-    /** Takes the values of further lines, if its format has any. */
+    /** Collects captures from continuation lines; null unless the format is multiline. */
     @Nullable
     LogFormatValues multilineValues;
 
@@ -63,7 +63,7 @@ final class LogEntryBuilder {
     SyslogMessage syslog;
     /** The field of the previous entry that this line fills, as DETAIL of PostgreSQL does; else empty. */
     String detail = "";
-    /** The key of the header that the message still has; -1 if it has none. */
+    /** The {@link LogPrefixLearner} key of a header not yet stripped from the message; -1 if there is none. */
     int headerKey = -1;
 
     private @Nullable Map<String, String> fields;
@@ -77,7 +77,7 @@ final class LogEntryBuilder {
         isWrapped = false;
     }
 
-    /** Names a format that holds a whole line. */
+    /** Records a wrapper format, whose payload is a complete log line. */
     void wrapper(String name) {
         format(name);
         isWrapped = true;
@@ -88,7 +88,7 @@ final class LogEntryBuilder {
         return isWrapped || format.equals(ParsedLogEntry.UNPARSED);
     }
 
-    /** Whether the runtime of a container has read the line from standard error. Only before the line itself is read. */
+    /** Whether the container runtime read the line from stderr. Valid only before the inner line is parsed. */
     boolean isFromStandardError() {
         return isWrapped && fields != null && "stderr".equals(fields.get("stream"));
     }
@@ -122,7 +122,7 @@ final class LogEntryBuilder {
         }
     }
 
-    /** Empty if there is none. */
+    /** Returns the field's value, or an empty string if it is absent. */
     String field(String name) {
         return fields == null ? "" : fields.getOrDefault(name, "");
     }
@@ -131,7 +131,7 @@ final class LogEntryBuilder {
         return fields == null ? Map.of() : fields;
     }
 
-    /** An empty value, or the dash that stands for one, gives no field. */
+    /** Adds a field unless its value is empty or the placeholder "-". */
     void fieldIfPresent(String name, String value) {
         if (!value.isEmpty() && !value.equals("-")) {
             field(name, value);
@@ -150,7 +150,7 @@ final class LogEntryBuilder {
     /** Protocol metadata overrides values from the text. */
     ParsedLogEntry toEntry(RawLogLine first, String body, int lines, boolean continuation) {
         Map<String, String> allFields = fields;
-        // Further lines in a later batch must not change the entry.
+        // Continuation lines in a later batch must not modify the returned entry.
         fields = null;
         if (!first.attributes().isEmpty()) {
             allFields = allFields == null ? new LinkedHashMap<>() : allFields;
@@ -183,7 +183,7 @@ final class LogEntryBuilder {
                 continuation);
     }
 
-    /** False if it is an ordinary field. */
+    /** Applies a reserved attribute, such as the level. Returns false for an ordinary field. */
     private boolean applyAttribute(String name, String value) {
         switch (name) {
             case "level" -> {

@@ -12,7 +12,7 @@ public enum LogEntryLevel {
     ERROR,
     FATAL;
 
-    /** In the order of the levels.  */
+    /** The level keywords, with one comma-separated group per level from TRACE to FATAL. */
     private static final KeywordSet WORDS = new KeywordSet("trace trc trce verbose vrb finer finest silly v t,"
             + " debug dbg dbug debu fine debug1 debug2 debug3 debug4 debug5 d,"
             + " info inf notice note config log i,"
@@ -20,7 +20,7 @@ public enum LogEntryLevel {
             + " error err erro eror severe e,"
             + " fatal ftl fata critical crit alert emerg emergency panic dpanic f");
 
-    /** Seldom a level, so they count only where one is expected. */
+    /** Words that rarely denote a level, and match only where a level is expected. */
     private static final KeywordSet RARE_WORDS = new KeywordSet("trac tra verb trace1 trace2, deb debg dbg1 dbg2,"
             + " noti notic ntc success normal informat, warni wrng war wng, errr fail failure exception,"
             + " fat fatl crt cri criti emer emg alrt pnc");
@@ -57,7 +57,7 @@ public enum LogEntryLevel {
         return SYSLOG[severity];
     }
 
-    /** The level that a part of a text names. */
+    /** Returns the level that the substring names, or {@link #UNKNOWN}. */
     static LogEntryLevel ofWord(String text, int from, int to) {
         int length = to - from;
         boolean isInformation = (length == "information".length() || length == "informational".length())
@@ -71,7 +71,7 @@ public enum LogEntryLevel {
         return level != UNKNOWN ? level : ALL[RARE_WORDS.group(text, from, to) + 1];
     }
 
-    /** As it is stored and shown. */
+    /** The lower-case name used in storage and output. */
     public String text() {
         return text;
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogFileReader {
     private final InputStream in;
     private final Charset charset;
-    /** Exactly one of these two is null. */
+    /** Exactly one of {@code lines} and {@code export} is null. */
     private final @Nullable LogLineReader lines;
 
     private final @Nullable ExportSplitter export;
@@ -23,7 +23,7 @@ public final class LogFileReader {
     private boolean ended;
     private long truncatedEntries;
 
-    /** Reads the start of the input, to find its kind. */
+    /** Reads the start of the input to detect its encoding and format. */
     public LogFileReader(InputStream input) throws IOException {
         in = LogLineReader.decompressed(input);
         buffer = LogLineReader.start(in);
@@ -51,7 +51,7 @@ public final class LogFileReader {
         return export != null;
     }
 
-    /** Null after the last one. */
+    /** Returns the next line or entry, or null at the end. */
     public @Nullable String next() throws IOException {
         if (export == null) {
             return Objects.requireNonNull(lines).next();
@@ -71,7 +71,7 @@ public final class LogFileReader {
         return entry;
     }
 
-    /** The number of lines or entries that have lost a part. */
+    /** The number of truncated lines or entries. */
     public long cutLines() {
         return lines == null ? truncatedEntries : lines.cutLines();
     }

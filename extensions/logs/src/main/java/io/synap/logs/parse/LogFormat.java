@@ -18,14 +18,14 @@ final class LogFormat {
     final String name;
     final boolean isBuiltIn;
     final @Nullable LinePattern firstLine;
-    final List<LinePattern> furtherLines = new ArrayList<>();
+    final List<LinePattern> continuationPatterns = new ArrayList<>();
     final @Nullable LinePattern entryStart;
     /** The fields that identify a structured line. */
     final List<String> requiredFields = new ArrayList<>();
 
     private final @Nullable TimeLayout timeLayout;
     private final List<Part> parts = new ArrayList<>();
-    /** The most specific one first. */
+    /** The level mappings, most specific first. */
     private final List<Level> levels = new ArrayList<>();
 
     /** @throws IllegalArgumentException if the definition is invalid */
@@ -35,11 +35,11 @@ final class LogFormat {
         this.isBuiltIn = isBuiltIn;
         for (String line : definition.pattern().replace("\r", "").split("\n", -1)) {
             if (!line.isBlank()) {
-                furtherLines.add(new LinePattern(line));
+                continuationPatterns.add(new LinePattern(line));
             }
         }
-        check(furtherLines.size() <= LINES_MAX, "a pattern has at most " + LINES_MAX + " lines");
-        firstLine = furtherLines.isEmpty() ? null : furtherLines.remove(0);
+        check(continuationPatterns.size() <= LINES_MAX, "a pattern has at most " + LINES_MAX + " lines");
+        firstLine = continuationPatterns.isEmpty() ? null : continuationPatterns.remove(0);
         entryStart = definition.entryStart().isEmpty() ? null : new LinePattern(definition.entryStart() + "%{}");
         timeLayout = definition.timeLayout().isEmpty() ? null : new TimeLayout(definition.timeLayout());
         definition.fields().forEach(this::addPart);
@@ -75,7 +75,7 @@ final class LogFormat {
                         && !definition.pattern().startsWith("^")
                         && !definition.entryStart().startsWith("^")
                         && !definition.entryStart().contains("\\d"),
-                "a pattern is no regular expression; write it like %{time} [%{level}] %{message}");
+                "a pattern is not a regular expression; write it like %{time} [%{level}] %{message}");
     }
 
     private static void check(boolean condition, String problem) {
@@ -106,7 +106,7 @@ final class LogFormat {
 
     /** Whether the lines after the first one depend on the format. */
     boolean isMultiline() {
-        return entryStart != null || !furtherLines.isEmpty();
+        return entryStart != null || !continuationPatterns.isEmpty();
     }
 
     /** The pattern that identifies a first line. Not for a format of structured lines. */
@@ -123,7 +123,7 @@ final class LogFormat {
         return end >= 0 ? end : EpochTime.end(line, from);
     }
 
-    /** The time in a part of a line; 0 if there is none. */
+    /** Parses the timestamp in a substring to epoch nanoseconds; 0 if there is none. */
     long nanos(String line, int from, int to, TimestampParser times) {
         if (timeLayout != null) {
             return timeLayout.nanos(line, from, times);
@@ -155,7 +155,7 @@ final class LogFormat {
         return LogEntryLevel.of(value);
     }
 
-    /** Passes on the parts of a line that has the {@link #requiredFields}. */
+    /** Copies the mapped fields of a line that has the {@link #requiredFields} to {@code values}. */
     void read(StructuredLogFields fields, LogFormatValues values) {
         for (Part part : parts) {
             String joined = "";

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * lines came before it. Confined to one thread.
  */
 final class LogFormatDetector {
-    /** Formats in formats, as in klog in syslog in Docker's JSON. */
+    /** The nesting limit for formats, such as klog in syslog in Docker's JSON. */
     private static final int DEPTH_MAX = 3;
 
     private static final List<String> FACILITIES =
@@ -17,23 +17,23 @@ final class LogFormatDetector {
                             + " alert clock local0 local1 local2 local3 local4 local5 local6 local7")
                     .split(" ", -1));
 
-    private final TimestampParser times;
+    private final TimestampParser timestampParser;
     private final LineColumnSplitter columns;
     private final LogPrefixLearner prefixLearner;
-    private final LogFormats own;
+    private final LogFormats projectFormats;
     private final LinePatternMatcher matcher;
     private final ContainerLineUnwrapper containers;
     private final ColumnDirectiveParser directives = new ColumnDirectiveParser();
-    /** That of the last line of syslog. */
+    /** The host of the last syslog line. */
     private String host = "";
 
-    LogFormatDetector(TimestampParser times, LogPrefixLearner prefixLearner, LogFormats own) {
-        this.times = times;
-        this.columns = new LineColumnSplitter(times);
-        this.matcher = new LinePatternMatcher(times);
-        this.containers = new ContainerLineUnwrapper(times);
+    LogFormatDetector(TimestampParser timestampParser, LogPrefixLearner prefixLearner, LogFormats projectFormats) {
+        this.timestampParser = timestampParser;
+        this.columns = new LineColumnSplitter(timestampParser);
+        this.matcher = new LinePatternMatcher(timestampParser);
+        this.containers = new ContainerLineUnwrapper(timestampParser);
         this.prefixLearner = prefixLearner;
-        this.own = own;
+        this.projectFormats = projectFormats;
     }
 
     /** About how much heap the learned state uses. */
@@ -41,15 +41,15 @@ final class LogFormatDetector {
         return prefixLearner.bytes() + directives.bytes();
     }
 
-    /** The builder of a text. If that is JSON or wraps a line, it is read so far. */
+    /** Creates the builder for a line, and parses its outer JSON or container wrapper if it has one. */
     LogEntryBuilder open(String text) {
         // A byte order mark, or the record separator of a JSON text sequence (RFC 7464).
         boolean hasMark = CharScanner.at(text, 0) == '\uFEFF' || text.startsWith("\036{");
         String plain = CharScanner.withoutColours(hasMark ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
-        entryBuilder.projectFormats = own;
-        LogFormat format = own.find(entryBuilder.message, -1, matcher);
-        if ((format == null || format.firstLine == null) && !JsonLineParser.read(plain, 0, entryBuilder, times, true)) {
+        entryBuilder.projectFormats = projectFormats;
+        LogFormat format = projectFormats.find(entryBuilder.message, -1, matcher);
+        if ((format == null || format.firstLine == null) && !JsonLineParser.read(plain, 0, entryBuilder, timestampParser, true)) {
             containers.unwrap(entryBuilder);
         }
         return entryBuilder;
@@ -59,7 +59,7 @@ final class LogFormatDetector {
     boolean isPaddedHeader(String line) {
         return CharScanner.at(line, 0) <= ' '
                 && CharScanner.isDigit(CharScanner.at(line, CharScanner.blanksEnd(line, 0)))
-                && (own.find(line, -1, matcher) != null || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
+                && (projectFormats.find(line, -1, matcher) != null || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
     }
 
     /** Whether the line is JSON or has a time in its header, other than the one that an entry of a block format still lacks. */
@@ -67,8 +67,8 @@ final class LogFormatDetector {
         boolean lacksTime = open.timeNanos == 0 && open.level == LogEntryLevel.UNKNOWN;
         return line.equals("{}")
                 || line.startsWith("{\"")
-                || (!lacksTime && times.scan(line, line.startsWith("[") ? 1 : 0) > 0)
-                || LogHeaderSearch.hasLateDate(line, times);
+                || (!lacksTime && timestampParser.scan(line, line.startsWith("[") ? 1 : 0) > 0)
+                || LogHeaderSearch.hasLateDate(line, timestampParser);
     }
 
     /** Whether the line starts an entry of this format, or of another one of the project. */
@@ -76,13 +76,13 @@ final class LogFormatDetector {
         if (matcher.matches(format, entryStart, line)) {
             return true;
         }
-        LogFormat other = own.find(line, -1, matcher);
+        LogFormat other = projectFormats.find(line, -1, matcher);
         return other != null && !other.equals(format);
     }
 
-    /** Whether the format of an entry has a pattern for this further line. */
-    boolean readFurtherLine(String line, LogFormatValues values) {
-        for (LinePattern each : values.format.furtherLines) {
+    /** Parses a continuation line with the entry's format, and returns whether a pattern matched. */
+    boolean readContinuationLine(String line, LogFormatValues values) {
+        for (LinePattern each : values.format.continuationPatterns) {
             if (matcher.matches(values.format, each, line)) {
                 matcher.applyTo(values);
                 TraceIdExtractor.find(line, values.entryBuilder);
@@ -92,14 +92,14 @@ final class LogFormatDetector {
         return false;
     }
 
-    /** Whether one of the formats has a pattern for the message. */
+    /** Parses the message with the first matching format, and returns whether that format has a first-line pattern. */
     private boolean readDefined(LogFormats formats, int timeEnd, LogEntryBuilder entryBuilder) {
         LogFormat format = formats.find(entryBuilder.message, timeEnd, matcher);
         boolean isLine = entryBuilder.isUnparsedLine();
         if (format == null || (format.isBuiltIn && format.isMultiline() && !isLine)) {
             return false;
         }
-        LogFormatValues values = new LogFormatValues(format, entryBuilder, times);
+        LogFormatValues values = new LogFormatValues(format, entryBuilder, timestampParser);
         if (format.firstLine != null) {
             int length = entryBuilder.message.length();
             entryBuilder.format(format.name);
@@ -120,11 +120,11 @@ final class LogFormatDetector {
         return format.firstLine != null;
     }
 
-    /** Reads the first line of an entry. A header that is not settled is left for {@link #finish}. */
+    /** Parses the first line of an entry. A header whose layout is still being learned is left for {@link #finish}. */
     void read(LogEntryBuilder entryBuilder) {
         boolean isLine = entryBuilder.isUnparsedLine();
         int key = -1;
-        boolean isUnknown = !readKnown(entryBuilder) && isLine;
+        boolean isUnknown = !readKnownFormat(entryBuilder) && isLine;
         // The message of another format has a header only if it starts with a date.
         if (isUnknown ? columns.has(0) : entryBuilder.multilineValues == null && startsWithDate(entryBuilder.message)) {
             key = LogPrefixLearner.key(columns);
@@ -132,10 +132,10 @@ final class LogFormatDetector {
             entryBuilder.hasNoHeader = key <= LogPrefixLearner.LATE_TIME && entryBuilder.multilineValues == null;
             entryBuilder.isBare = key == LogPrefixLearner.NO_TIME;
             // The class of an exception looks like that of a logger.
-            boolean isThrown = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
-            if (!isThrown && prefixLearner.learn(key, columns)) {
+            boolean isException = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
+            if (!isException && prefixLearner.learn(key, columns)) {
                 entryBuilder.headerKey = key;
-            } else if (!isThrown) {
+            } else if (!isException) {
                 readHeader(key, entryBuilder);
             }
         }
@@ -150,7 +150,7 @@ final class LogFormatDetector {
         return columns.is(0, Kind.TIME) && columns.shape() != TimestampParser.Shape.NO_DATE;
     }
 
-    /** Reads the rest, after the headers were learned from all lines of the call. */
+    /** Completes an entry, after header layouts have been learned from the whole batch. */
     void finish(LogEntryBuilder entryBuilder) {
         if (entryBuilder.headerKey >= 0) {
             columns.reset(entryBuilder.message, ' ');
@@ -162,9 +162,9 @@ final class LogFormatDetector {
             columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isClearlyHeader(0) ? 1 : 0);
         }
         if (entryBuilder.isLevelFromOutputStream) {
-            LogEntryLevel ofOutput = entryBuilder.level;
+            LogEntryLevel outputStreamLevel = entryBuilder.level;
             if (LogHeaderSearch.level(entryBuilder.message, entryBuilder) == 0) {
-                entryBuilder.level = ofOutput;
+                entryBuilder.level = outputStreamLevel;
                 entryBuilder.level(MultilineDetector.levelOfFailure(entryBuilder.message));
             }
         }
@@ -181,7 +181,7 @@ final class LogFormatDetector {
         }
     }
 
-    /** Searches the line for what neither its format nor its learned header has given. */
+    /** Searches the line for a level, request or timestamp that neither its format nor its learned header supplied. */
     private void search(LogEntryBuilder entryBuilder, LogEntryLevel failure) {
         boolean isUnknown = !entryBuilder.unknownLine.isEmpty();
         String line = isUnknown ? entryBuilder.unknownLine : entryBuilder.message;
@@ -192,48 +192,48 @@ final class LogFormatDetector {
         boolean hasLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
         if (!(hasLevel && entryBuilder.isOneLine)
                 && entryBuilder.field("status").isEmpty()) {
-            LogEntryLevel ofStatus = HttpRequestFields.find(hasLevel ? entryBuilder.message : line, entryBuilder);
-            if (!hasLevel && ofStatus != LogEntryLevel.UNKNOWN) {
-                entryBuilder.level = ofStatus;
+            LogEntryLevel statusLevel = HttpRequestFields.find(hasLevel ? entryBuilder.message : line, entryBuilder);
+            if (!hasLevel && statusLevel != LogEntryLevel.UNKNOWN) {
+                entryBuilder.level = statusLevel;
                 entryBuilder.isOneLine = true;
             }
         }
         if (!isUnknown) {
             return;
         }
-        boolean isHeaded = !entryBuilder.hasNoHeader
+        boolean hasHeader = !entryBuilder.hasNoHeader
                 || entryBuilder.level != LogEntryLevel.UNKNOWN
                 || (!entryBuilder.isBare && prefixLearner.hasLateTimes());
         if (entryBuilder.timeNanos == 0) {
-            int timeEnd = LogHeaderSearch.time(line, entryBuilder, times);
-            isHeaded |= timeEnd > 0 && (entryBuilder.isBare || times.scan(line, 0) > 0);
-            // After a level that starts the line, a sentence can name any time.
-            boolean isOfMessage = !isHeaded || (timeEnd == 0 && !entryBuilder.hasNoHeader);
-            entryBuilder.timeNanos = isOfMessage ? 0 : entryBuilder.timeNanos;
+            int timeEnd = LogHeaderSearch.findTime(line, entryBuilder, timestampParser);
+            hasHeader |= timeEnd > 0 && (entryBuilder.isBare || timestampParser.scan(line, 0) > 0);
+            // If a level starts the line, a later timestamp may just be message text.
+            boolean isTimeInMessage = !hasHeader || (timeEnd == 0 && !entryBuilder.hasNoHeader);
+            entryBuilder.timeNanos = isTimeInMessage ? 0 : entryBuilder.timeNanos;
             if (timeEnd == 0 && line.contains("time")) {
-                entryBuilder.time(LogHeaderSearch.namedTime(line, times), true);
+                entryBuilder.time(LogHeaderSearch.namedTime(line, timestampParser), true);
             }
             headerEnd = Math.max(headerEnd, timeEnd);
         } else {
             if (entryBuilder.lacksDate) {
-                LogHeaderSearch.time(line, entryBuilder, times);
+                LogHeaderSearch.findTime(line, entryBuilder, timestampParser);
             }
-            isHeaded |= prefixLearner.hasOnlyLateHeaders();
-            // The message stays, because stored patterns depend on it.
+            hasHeader |= prefixLearner.hasOnlyLateHeaders();
+            // Leave a failure message untrimmed, because stored patterns depend on it.
             headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
         }
-        entryBuilder.hasNoHeader = !isHeaded && !LogHeaderSearch.hasLateDate(line, times);
-        if (isHeaded && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
+        entryBuilder.hasNoHeader = !hasHeader && !LogHeaderSearch.hasLateDate(line, timestampParser);
+        if (hasHeader && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
             entryBuilder.format(LogPrefixLayout.FORMAT);
-            LogHeaderSearch.cut(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);
+            LogHeaderSearch.stripHeader(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);
         }
     }
 
-    /** Lets go of the last line. */
+    /** Drops the references to the last line. */
     void clear() {
         columns.reset("", ' ');
         matcher.clear();
-        times.clear();
+        timestampParser.clear();
     }
 
     private void readHeader(int key, LogEntryBuilder entryBuilder) {
@@ -242,23 +242,23 @@ final class LogFormatDetector {
         if (entryBuilder.message.length() < length && !readFields(entryBuilder)) {
             // zap appends its fields after a tab.
             int tab = entryBuilder.message.indexOf("\t{");
-            if (tab >= 0 && JsonLineParser.read(entryBuilder.message, tab + 1, entryBuilder, times, false)) {
+            if (tab >= 0 && JsonLineParser.read(entryBuilder.message, tab + 1, entryBuilder, timestampParser, false)) {
                 entryBuilder.message = entryBuilder.message.substring(0, tab);
             }
         }
     }
 
     private boolean readFields(LogEntryBuilder entryBuilder) {
-        return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, times, true)
-                || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, times, true);
+        return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, true)
+                || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, true);
     }
 
-    /** Whether the message has a known format. If not, the columns are its own. */
-    private boolean readKnown(LogEntryBuilder entryBuilder) {
+    /** Parses the message if its format is known. Otherwise returns false, with {@link #columns} set to the message. */
+    private boolean readKnownFormat(LogEntryBuilder entryBuilder) {
         for (int depth = 0; depth < DEPTH_MAX && !entryBuilder.hasSyntheticMessage; depth++) {
             String line = entryBuilder.message;
-            if (readDefined(own, -1, entryBuilder)
-                    || (entryBuilder.isUnparsedLine() && directives.read(line, entryBuilder, times))) {
+            if (readDefined(projectFormats, -1, entryBuilder)
+                    || (entryBuilder.isUnparsedLine() && directives.read(line, entryBuilder, timestampParser))) {
                 return true;
             }
             if (!entryBuilder.isUnparsedLine() && isSentence(line)) {
@@ -269,24 +269,24 @@ final class LogFormatDetector {
                     && readDefined(LogFormatTable.FORMATS, -1, entryBuilder)) {
                 return true;
             }
-            if (LogfmtParser.read(line, 0, entryBuilder, times, true)) {
-                // Its message can be the same pairs.
+            if (LogfmtParser.read(line, 0, entryBuilder, timestampParser, true)) {
+                // Do not descend further: the message can be the same key=value pairs.
                 return true;
             }
-            if (JsonLineParser.read(line, 0, entryBuilder, times, true)
-                    || (entryBuilder.isUnparsedLine() && applySyslog(SyslogMessage.ofProtocol(line, times), entryBuilder))) {
+            if (JsonLineParser.read(line, 0, entryBuilder, timestampParser, true)
+                    || (entryBuilder.isUnparsedLine() && applySyslog(SyslogMessage.ofProtocol(line, timestampParser), entryBuilder))) {
                 continue;
             }
             columns.reset(line, ' ');
             if (columns.is(0, Kind.TIME)
                     && columns.shape() != TimestampParser.Shape.NO_DATE
-                    && applySyslog(SyslogMessage.ofFile(line, times, columns.end(0), host), entryBuilder)) {
+                    && applySyslog(SyslogMessage.ofFile(line, timestampParser, columns.end(0), host), entryBuilder)) {
                 continue;
             }
             // Access logs are the largest, so they skip the table unless a header can stand before the client.
             boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
             boolean mayBeAccess = !columns.is(0, Kind.TIME);
-            if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, times))
+            if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
                     || readDefined(LogFormatTable.FORMATS, mayBeAccess ? -1 : timeEnd(line), entryBuilder)) {
                 return true;
             }
@@ -294,7 +294,7 @@ final class LogFormatDetector {
                 readFields(entryBuilder);
                 return true;
             }
-            return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, times)) || depth > 0;
+            return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser)) || depth > 0;
         }
         return true;
     }
@@ -310,7 +310,7 @@ final class LogFormatDetector {
     }
 
     private int timeEnd(String line) {
-        return line.startsWith("[") ? -1 : Math.max(times.scan(line, 0), EpochTime.end(line, 0));
+        return line.startsWith("[") ? -1 : Math.max(timestampParser.scan(line, 0), EpochTime.end(line, 0));
     }
 
     private boolean applySyslog(@Nullable SyslogMessage syslog, LogEntryBuilder entryBuilder) {
@@ -325,7 +325,7 @@ final class LogFormatDetector {
         entryBuilder.message = syslog.message().stripLeading();
         entryBuilder.logger = syslog.app();
         if (!syslog.time().isEmpty()) {
-            entryBuilder.time(times.nanos(), times.isExact());
+            entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
         }
         if (syslog.priority() >= 0) {
             entryBuilder.syslogSeverity(syslog.priority() % 8);

@@ -2,7 +2,7 @@ package io.synap.logs.parse;
 
 import java.util.Locale;
 
-/** Gives the named values of one entry of a {@link LogFormat} to its builder. Confined to one thread. */
+/** Applies the values that a {@link LogFormat} captured for one entry to its builder. Confined to one thread. */
 final class LogFormatValues {
     final LogFormat format;
     final LogEntryBuilder entryBuilder;
@@ -22,14 +22,14 @@ final class LogFormatValues {
         return hasMessage;
     }
 
-    /** A message in a further line replaces that of the first line. */
+    /** Lets a message in a continuation line replace the first line's message. */
     void awaitMessage() {
         hasMessage = false;
     }
 
     void time(String line, int from, int to) {
         long nanos = format.nanos(line, from, to, times);
-        // A further line does not replace the time of the first one.
+        // A continuation line does not replace the first line's timestamp.
         entryBuilder.time(nanos, entryBuilder.multilineValues == null && (times.isExact() || !format.isBuiltIn));
     }
 
@@ -72,7 +72,7 @@ final class LogFormatValues {
         }
     }
 
-    /** Derives the level and the message, if no value was one. */
+    /** Derives the level and the message if they were not captured. */
     void complete() {
         if (!hasLevel) {
             entryBuilder.level(hasStatus ? HttpRequestFields.level(entryBuilder.field("status")) : format.level("-"));

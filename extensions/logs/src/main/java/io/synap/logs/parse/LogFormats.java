@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Compiled log formats, of which the first that matches a line wins. Immutable, thread-safe. */
 public final class LogFormats {
-    /** Of a project. */
+    /** The most formats per project. */
     public static final int COUNT_MAX = 32;
 
     public static final LogFormats NONE = new LogFormats(List.of(), false);
@@ -19,7 +19,7 @@ public final class LogFormats {
     private final List<LogFormat> structured = new ArrayList<>();
     /** The candidates for a line, by its first character. */
     private final LogFormat[][] byFirst = new LogFormat[LinePattern.SLOTS][];
-    /** The built-in formats that start with a time, by the first character after it that is no blank. */
+    /** The built-in formats that start with a timestamp, indexed by the first non-blank character after it. */
     private final LogFormat[][] afterTime = new LogFormat[LinePattern.SLOTS][];
 
     private final boolean isBuiltIn;
@@ -49,12 +49,12 @@ public final class LogFormats {
     }
 
     private static boolean canFollowBlanks(Node node, int slot) {
-        boolean can = false;
+        boolean anyBranchMatches = false;
         for (Node branch : node.branches) {
-            can |= canFollowBlanks(branch, slot);
+            anyBranchMatches |= canFollowBlanks(branch, slot);
         }
         return node.type == NodeType.BRANCH
-                ? can
+                ? anyBranchMatches
                 : node.type == NodeType.BLANKS ? canFollowBlanks(node.next, slot) : node.firstSet[slot];
     }
 
@@ -81,24 +81,26 @@ public final class LogFormats {
         return LogFormatTable.DEFINITIONS;
     }
 
-    /** Whether a format defines the start of an entry, and the line is no such start. A batch should not end before it. */
+    /**
+     * Whether some format defines an entry start and the line matches none. A batch should not end before such a line.
+     */
     public boolean mayContinue(String line) {
-        boolean may = false;
+        boolean hasEntryStart = false;
         for (LogFormat each : textual) {
             if (each.entryStart != null) {
                 if (new LinePatternMatcher(new TimestampParser()).matches(each, each.entryStart, line)) {
                     return false;
                 }
-                may = true;
+                hasEntryStart = true;
             }
         }
-        return may;
+        return hasEntryStart;
     }
 
     /**
-     * The format of a first line, whose values the matcher then has.
+     * Returns the format that matches a first line, or null. The matcher then holds the captures.
      *
-     * @param timeEnd of the time that starts the line; -1 if none does. Only the built-in formats need it
+     * @param timeEnd the end of the line's leading timestamp, or -1; used only by built-in formats
      */
     @Nullable
     LogFormat find(String line, int timeEnd, LinePatternMatcher matcher) {

@@ -3,9 +3,9 @@ package io.synap.logs.parse;
 /** Finds the time and the level in a header whose parts are not separated by blanks, or stand in an unusual order. */
 final class LogHeaderSearch {
     private static final int HEADER_CHARS_MAX = 200;
-    /** Of a date with the names of its weekday and month, and the hour. */
+    /** The maximum length of a date with weekday and month names, including the hour. */
     private static final int DATE_CHARS_MAX = 36;
-    /** After so many plain words the message has started. */
+    /** After this many plain words, the message is assumed to have started. */
     private static final int WORDS_MAX = 4;
 
     private static final String OPENING = "[<({|\t\",;*:>#";
@@ -13,10 +13,10 @@ final class LogHeaderSearch {
     private static final KeywordSet LEVEL_KEYS = new KeywordSet("level lvl severity sev loglevel priority pri");
     private static final KeywordSet FACILITIES =
             new KeywordSet("kern user mail daemon auth authpriv syslog cron local");
-    /** These name a level only in a column of their own. */
+    /** Words that denote a level only when they form a whole column. */
     static final KeywordSet AMBIGUOUS = new KeywordSet("log config note fine alert verbose silly");
 
-    /** The layouts that {@link TimestampParser} does not detect. They count at the start of a line. */
+    /** The layouts that {@link TimestampParser} does not detect. They are tried only at the start of a line. */
     private static final TimeLayout[] RARE_LAYOUTS = {
         new TimeLayout("%Y年%m月%d日 %T"), new TimeLayout("%Y_%m_%d_%H_%M_%S"), new TimeLayout("%d%b%Y %T.%f"),
         new TimeLayout("%d%b%Y %T"), new TimeLayout("%d-%b %H:%M "), new TimeLayout("%I:%M%p ")
@@ -26,13 +26,16 @@ final class LogHeaderSearch {
 
     private LogHeaderSearch() {}
 
-    /** Gives the first time of the line to the builder. Returns its end if no message stands before it, and else 0. */
-    static int time(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
+    /**
+     * Sets the builder's time from the line's first timestamp. Returns its end, or 0 if there is none or message text
+     * precedes it.
+     */
+    static int findTime(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
         int first = line.startsWith("[") ? 1 : 0;
         int digitsEnd = CharScanner.digitsEnd(line, first);
         if (digitsEnd > first && digitsEnd - first <= 4 && " .,".indexOf(CharScanner.at(line, digitsEnd)) < 0) {
             for (TimeLayout each : RARE_LAYOUTS) {
-                long nanos = each.nanos(line, first, times);
+                long nanos = each.nanos(line, first, timestampParser);
                 if (nanos != 0) {
                     entryBuilder.time(nanos, true);
                     return each.end(line, first);
@@ -44,14 +47,14 @@ final class LogHeaderSearch {
         for (int at = 0; at < limit && words < 2 * WORDS_MAX; ) {
             boolean isNumber = CharScanner.isDigit(line.charAt(at));
             int next = isNumber ? CharScanner.digitsEnd(line, at) : CharScanner.lettersEnd(line, at);
-            int end = next == at ? -1 : times.scan(line, at);
-            boolean hasDate = times.shape() != TimestampParser.Shape.NO_DATE;
-            if (end > 0 && (hasDate || (words < 2 && at < DATE_CHARS_MAX && isClock(line, at, end)))) {
-                entryBuilder.time(times.nanos(), true);
+            int end = next == at ? -1 : timestampParser.scan(line, at);
+            boolean hasDate = timestampParser.shape() != TimestampParser.Shape.NO_DATE;
+            if (end > 0 && (hasDate || (words < 2 && at < DATE_CHARS_MAX && isTimeOfDay(line, at, end)))) {
+                entryBuilder.time(timestampParser.nanos(), true);
                 return words < 2 ? end : 0;
             }
             end = isNumber && words == 0 && !CharScanner.isLetter(before(line, at)) ? EpochTime.end(line, at) : -1;
-            if (end > 0 && at < DATE_CHARS_MAX && times.isRecent(EpochTime.nanos(line, at, end))) {
+            if (end > 0 && at < DATE_CHARS_MAX && timestampParser.isRecent(EpochTime.nanos(line, at, end))) {
                 entryBuilder.time(EpochTime.nanos(line, at, end), true);
                 return end;
             }
@@ -62,7 +65,7 @@ final class LogHeaderSearch {
     }
 
     /** Whether a date and a time follow a few columns of a header, and not a key or the start of a sentence. */
-    static boolean hasLateDate(String line, TimestampParser times) {
+    static boolean hasLateDate(String line, TimestampParser timestampParser) {
         if (CharScanner.at(line, 0) <= ' ' || !LogPrefixLearner.showsTime(line)) {
             return false;
         }
@@ -73,37 +76,40 @@ final class LogHeaderSearch {
                 return false;
             }
             at = CharScanner.blanksEnd(line, end);
-            if (times.scan(line, line.startsWith("[", at) ? at + 1 : at) > 0) {
-                return times.shape() != TimestampParser.Shape.NO_DATE
-                        && times.scan(line, line.startsWith("[") ? 1 : 0) <= 0;
+            if (timestampParser.scan(line, line.startsWith("[", at) ? at + 1 : at) > 0) {
+                return timestampParser.shape() != TimestampParser.Shape.NO_DATE
+                        && timestampParser.scan(line, line.startsWith("[") ? 1 : 0) <= 0;
             }
         }
         return false;
     }
 
-    /** The time that a key names, anywhere in the line; 0 if there is none. */
-    static long namedTime(String line, TimestampParser times) {
+    /** Returns the value of a time or timestamp key anywhere in the line; 0 if there is none. */
+    static long namedTime(String line, TimestampParser timestampParser) {
         for (String key : TIME_KEYS) {
             int at = line.indexOf(key);
             int value = at + key.length();
             if (at > 0
                     && " \t\",;|".indexOf(line.charAt(at - 1)) >= 0
-                    && times.scan(line, line.startsWith("\"", value) ? value + 1 : value) > 0
-                    && times.shape() != TimestampParser.Shape.NO_DATE) {
-                return times.nanos();
+                    && timestampParser.scan(line, line.startsWith("\"", value) ? value + 1 : value) > 0
+                    && timestampParser.shape() != TimestampParser.Shape.NO_DATE) {
+                return timestampParser.nanos();
             }
         }
         return 0;
     }
 
-    /** Not a part of a MAC or IPv6 address. */
-    private static boolean isClock(String line, int from, int to) {
+    /** Whether the range is a time of day, and not part of a MAC or IPv6 address. */
+    private static boolean isTimeOfDay(String line, int from, int to) {
         return to - from >= "0:00:00".length()
                 && before(line, from) != ':'
                 && !(line.startsWith(":", to) && CharScanner.hexEnd(line, to + 1) == to + 3);
     }
 
-    /** Gives the first evident level to the builder. Returns its end if no message stands before it, and else 0. */
+    /**
+     * Sets the builder's level from the first unambiguous level. Returns its end, or 0 if there is none or message text
+     * precedes it.
+     */
     static int level(String line, LogEntryBuilder entryBuilder) {
         int limit = Math.min(line.length(), HEADER_CHARS_MAX);
         int words = 0;
@@ -113,12 +119,12 @@ final class LogHeaderSearch {
                 continue;
             }
             LogEntryLevel level = LogEntryLevel.ofAnyWord(line, at, end);
-            if (level != LogEntryLevel.UNKNOWN && isEvident(line, at, end, words)) {
+            if (level != LogEntryLevel.UNKNOWN && isUnambiguousLevel(line, at, end, words)) {
                 entryBuilder.level = level;
                 return words == 0 ? end : 0;
             }
             LogEntryLevel ofId = CharScanner.isUpper(line.charAt(end - 1)) && words <= 2
-                    ? ofMessageId(line, at, end)
+                    ? levelFromMessageId(line, at, end)
                     : LogEntryLevel.UNKNOWN;
             if (ofId != LogEntryLevel.UNKNOWN) {
                 entryBuilder.level = ofId;
@@ -139,7 +145,7 @@ final class LogHeaderSearch {
     }
 
     /** The severity in the id of a message: %LINK-3-UPDOWN of network devices, SRVE0293E: of IBM's programs. */
-    private static LogEntryLevel ofMessageId(String line, int from, int to) {
+    private static LogEntryLevel levelFromMessageId(String line, int from, int to) {
         if (before(line, from) == '%') {
             int dash = line.indexOf('-', to, CharScanner.wordEnd(line, to));
             boolean hasSeverity =
@@ -163,7 +169,7 @@ final class LogHeaderSearch {
         return index == 0 ? ' ' : line.charAt(index - 1);
     }
 
-    private static boolean isEvident(String line, int from, int to, int words) {
+    private static boolean isUnambiguousLevel(String line, int from, int to, int words) {
         char before = before(line, from);
         char after = CharScanner.at(line, to);
         int start = from;
@@ -215,7 +221,7 @@ final class LogHeaderSearch {
         return endsHeader || isInBrackets || ((before == '.' || before == ':') && followsFacility(line, from - 1));
     }
 
-    /** As in daemon.err and local0.info. */
+    /** Whether a syslog facility precedes the dot, as in daemon.err and local0.info. */
     private static boolean followsFacility(String line, int dot) {
         int end = CharScanner.isDigit(before(line, dot)) ? dot - 1 : dot;
         int start = end;
@@ -225,8 +231,8 @@ final class LogHeaderSearch {
         return FACILITIES.contains(line, start, end);
     }
 
-    /** Removes from the message what it has of a header that ends at this index of the line. */
-    static void cut(String line, int headerEnd, LogEntryBuilder entryBuilder) {
+    /** Strips from the message any remainder of a header that ends at this index of the line. */
+    static void stripHeader(String line, int headerEnd, LogEntryBuilder entryBuilder) {
         if (headerEnd == 0 || headerEnd <= line.length() - entryBuilder.message.length()) {
             return;
         }
@@ -240,52 +246,52 @@ final class LogHeaderSearch {
     }
 
     /**
-     * Learns a level that no single line proves. If almost all lines of a program have a level word after the same character, and
-     * these words differ, then they are the levels. Confined to one thread.
+     * Learns the level's position when no single line is conclusive. If almost all lines of a program have a level word
+     * after the same character, and those words vary, they are the levels. Confined to one thread.
      */
     static final class LevelPositionLearner {
         private static final int LINES_MIN = 8;
-        /** Only so many lines of each period are examined, because many programs have no levels. */
+        /** The number of lines sampled per period. Sampling limits the cost for the many programs without levels. */
         private static final int SAMPLE_LINES = 128;
 
         private static final int PERIOD_LINES = 8_192;
 
         private int lines;
-        /** The character before the word in most lines, and by how many lines it leads; see Boyer and Moore's vote. */
-        private char leader;
+        /** The Boyer-Moore majority vote candidate for the character before the level word. */
+        private char majorityCandidate;
 
-        private int lead;
+        private int voteMargin;
         private boolean hasInfo;
         private boolean hasOther;
-        /** The leader of the last sample that has proved one; else 0. */
-        private char learned;
+        /** The character confirmed by the latest sample; 0 if there is none. */
+        private char learnedDelimiter;
 
         /** Takes the first line of an entry whose level is unknown. */
         void learn(String line) {
             if (lines == PERIOD_LINES) {
                 lines = 0;
-                lead = 0;
+                voteMargin = 0;
             }
             if (++lines > SAMPLE_LINES) {
                 return;
             }
             int start = firstWord(line);
             char before = markBefore(line, start);
-            leader = lead == 0 ? before : leader;
-            lead += before == leader ? 1 : -1;
-            if (start >= 0 && before == leader) {
+            majorityCandidate = voteMargin == 0 ? before : majorityCandidate;
+            voteMargin += before == majorityCandidate ? 1 : -1;
+            if (start >= 0 && before == majorityCandidate) {
                 boolean isInfo = levelAt(line, start) == LogEntryLevel.INFO;
                 hasInfo |= isInfo;
                 hasOther |= !isInfo;
             }
             if (lines >= LINES_MIN) {
-                learned = hasInfo && hasOther && lead * 4 >= lines * 3 ? leader : 0;
+                learnedDelimiter = hasInfo && hasOther && voteMargin * 4 >= lines * 3 ? majorityCandidate : 0;
             }
         }
 
         LogEntryLevel level(String line) {
-            int start = learned == 0 ? -1 : firstWord(line);
-            return start >= 0 && markBefore(line, start) == learned ? levelAt(line, start) : LogEntryLevel.UNKNOWN;
+            int start = learnedDelimiter == 0 ? -1 : firstWord(line);
+            return start >= 0 && markBefore(line, start) == learnedDelimiter ? levelAt(line, start) : LogEntryLevel.UNKNOWN;
         }
 
         private static char markBefore(String line, int start) {

@@ -13,15 +13,18 @@ import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the lines of a log as people have them: compressed with gzip or not; in UTF-8, UTF-16 or Windows-1252; with CRLF;
- * with the colours of a terminal. A line ends at a line feed, or at a carriage return if the start of the log
- * has only those. Zeros at the start of a line are skipped, and a hole ends a line. Confined to one thread.
+ * Reads log lines, handling gzip, UTF-8, UTF-16, Windows-1252, CRLF and ANSI colours. Lines end at a line feed, or at a
+ * carriage return if the start of the log has no line feeds. Leading NUL bytes are skipped, and a sparse hole ends a
+ * line. Confined to one thread.
  */
 public final class LogLineReader {
-    /** The rest of a longer line is skipped. */
+    /** The line length limit. Longer lines are truncated. */
     public static final int LINE_BYTES_MAX = 64 << 10;
 
-    /** So many zeros are a hole. A crash of the machine leaves one, and so does a truncation under a program that keeps its offset. */
+    /**
+     * This many consecutive NUL bytes count as a sparse hole. Holes result from a machine crash, or from truncating a
+     * file whose writer keeps its offset.
+     */
     public static final int HOLE_BYTES = 64;
 
     private static final Charset WINDOWS = Charset.forName("windows-1252");
@@ -34,9 +37,9 @@ public final class LogLineReader {
     private final InputStream in;
     private final Charset charset;
     private final byte[] lineFeed;
-    /** Shorter only if it holds the whole input. */
+    /** The read buffer. It is shorter than {@link #LINE_BYTES_MAX} only if it holds the whole input. */
     private final byte[] buffer;
-    /** Grows with the longest line. */
+    /** The current line's bytes. The array grows to fit the longest line. */
     private byte[] line = new byte[0];
 
     private int position;
@@ -88,7 +91,7 @@ public final class LogLineReader {
         return mark == BYTE_ORDER_MARK || big > pairs / 2 ? UTF_16BE : UTF_8;
     }
 
-    /** The next line without its end; null after the last one. */
+    /** Returns the next line without its terminator, or null at the end. */
     public @Nullable String next() throws IOException {
         long length = 0;
         int zeros = 0;
@@ -101,7 +104,7 @@ public final class LogLineReader {
             boolean isZero = isZero(stop);
             int end = isZero ? stop + lineFeed.length : stop;
             if (length < LINE_BYTES_MAX) {
-                keep((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
+                appendToLine((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
             }
             length += end - position;
             zeros = (stop == position ? zeros : 0) + end - stop;
@@ -118,7 +121,7 @@ public final class LogLineReader {
         return cleaned(decoded(bytes, from, length, charset));
     }
 
-    private void keep(int offset, int count) {
+    private void appendToLine(int offset, int count) {
         if (offset + count > line.length) {
             line = Arrays.copyOf(line, Math.min(LINE_BYTES_MAX, 2 * (offset + count)));
         }
@@ -153,7 +156,10 @@ public final class LogLineReader {
         return limit;
     }
 
-    /** Each line decides for itself, because programs with different encodings can write to one file. */
+    /**
+     * Decodes a line, falling back from UTF-8 to Windows-1252. The choice is per line, because programs with different
+     * encodings can share a file.
+     */
     private static String decoded(byte[] line, int from, int length, Charset charset) {
         String text = string(line, from, length, charset);
         int replaced = text.indexOf(REPLACEMENT);
@@ -161,20 +167,23 @@ public final class LogLineReader {
         if (replaced < 0 || isCutCharacter || !charset.equals(UTF_8)) {
             return text;
         }
-        byte[] again = text.getBytes(UTF_8);
-        return isMostlyValid(text) || Arrays.equals(again, 0, again.length, line, from, from + length)
+        byte[] reencoded = text.getBytes(UTF_8);
+        return isMostlyValid(text) || Arrays.equals(reencoded, 0, reencoded.length, line, from, from + length)
                 ? text
                 : string(line, from, length, WINDOWS);
     }
 
-    /** A program that shortens a text can split a character of UTF-8. In Windows-1252 a valid sequence is a rare accident. */
+    /**
+     * Whether at least half of the non-ASCII characters are valid UTF-8. Truncation can split a UTF-8 character, while
+     * Windows-1252 text is rarely valid UTF-8 by chance.
+     */
     private static boolean isMostlyValid(String text) {
-        int lead = 0;
+        int validMinusInvalid = 0;
         for (int i = 0; i < text.length(); i++) {
             char each = text.charAt(i);
-            lead += each == REPLACEMENT ? -1 : each >= 0x80 ? 1 : 0;
+            validMinusInvalid += each == REPLACEMENT ? -1 : each >= 0x80 ? 1 : 0;
         }
-        return lead >= 0;
+        return validMinusInvalid >= 0;
     }
 
     /** The console replaces this method by the decoders of the browser. */
@@ -182,7 +191,9 @@ public final class LogLineReader {
         return new String(bytes, from, length, charset);
     }
 
-    /** Files that were joined have a byte order mark in the middle. */
+    /**
+     * Strips colours, trailing carriage returns and a byte order mark, which concatenated files can have on any line.
+     */
     private static String cleaned(String text) {
         int from = !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK ? 1 : 0;
         int end = text.length();

@@ -3,23 +3,23 @@ package io.synap.logs.parse;
 import io.synap.logs.parse.LineColumnSplitter.Kind;
 
 /**
- * The prefix before the message in a program's lines: time, level, host, thread, logger. Immutable.
+ * The layout of the header before the message in a program's lines: time, level, host, thread, logger. Immutable.
  *
- * @param separator stands between the columns; a blank for any run of blanks
- * @param columns how many the header has
- * @param closing the last character of the last one, if that is a tag or a dash; the separator if further fields follow the
- *     message; else a blank
+ * @param separator the column separator; a space means any run of whitespace
+ * @param columns the number of header columns
+ * @param closing the final character of the last column if that is a tag or a dash; the separator if more fields
+ *     follow the message; otherwise a space
  */
 record LogPrefixLayout(char separator, int columns, char closing) {
     static final String FORMAT = "header";
     static final LogPrefixLayout NONE = new LogPrefixLayout(' ', 0, ' ');
-    /** The name before the closing character can contain so many blanks. */
+    /** The most spaces allowed in the name before the closing character. */
     static final int TAG_BLANKS_MAX = 3;
 
     /**
-     * Takes the header from the message of a builder. A line with too few columns is all message.
+     * Parses and strips the header from the builder's message. A line with too few columns is all message.
      *
-     * @param line has the columns of that message, between blanks
+     * @param line the whitespace-separated columns of that message
      */
     void read(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         if (separator != ' ') {
@@ -39,8 +39,8 @@ record LogPrefixLayout(char separator, int columns, char closing) {
                 && line.isClass(count)) {
             entryBuilder.logger = line.text(count++);
         }
-        boolean isOfGo = count == 1 && line.kind(0) == Kind.TIME && line.shape() == TimestampParser.Shape.SLASHES;
-        entryBuilder.format(isOfGo ? "go" : FORMAT);
+        boolean isGoFormat = count == 1 && line.kind(0) == Kind.TIME && line.shape() == TimestampParser.Shape.SLASHES;
+        entryBuilder.format(isGoFormat ? "go" : FORMAT);
         entryBuilder.message = line.rest(count - 1);
         if (entryBuilder.message.isEmpty()
                 && line.is(count - 1, Kind.BRACKETED)

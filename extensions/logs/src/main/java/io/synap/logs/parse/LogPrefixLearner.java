@@ -6,14 +6,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns the headers of the lines that have no known format. Lines that start differently have different headers, so several
- * programs can write to one stream. Confined to one thread.
+ * Learns the header layout of lines in an unknown format. Lines are grouped by how they start, with one layout per
+ * group, so several programs can share a stream. Confined to one thread.
  */
 final class LogPrefixLearner {
-    /** A header is settled after so many lines. */
+    /** The number of sampled lines after which a layout is final. */
     static final int SAMPLE_LINES = 500;
 
-    /** The keys of the headers. The others tell the shape of the time and whether a bracket precedes it. */
+    /**
+     * The group keys. Keys from {@link #TIME_FIRST} up encode the timestamp's shape and whether a bracket precedes it.
+     */
     static final int NO_TIME = 0;
 
     static final int LATE_TIME = 1;
@@ -26,7 +28,7 @@ final class LogPrefixLearner {
     private static final int TIME_INDEX_MAX = 128;
 
     private static final int RECENT_ENTRIES_MAX = 1_024;
-    /** After so many lines in a row without the level that their header had, the layout has changed. */
+    /** After this many consecutive lines without the expected level, the layout is relearned. */
     private static final int MISSES_MAX = 100;
 
     private static final int GROUP_BYTES = 128;
@@ -34,21 +36,21 @@ final class LogPrefixLearner {
     private static final String MARKS = " |\t:-";
     private static final int SAVED_GROUP_CHARS = 7;
 
-    /** The lines with one key. */
+    /** The learning state for the lines with one key. */
     private static final class Group {
         private LogPrefixLayout header = LogPrefixLayout.NONE;
-        /** From how many lines the header was learned. */
+        /** The number of lines that the layout was learned from. */
         private int lines;
-        /** Null before the first line, and when the header is settled. */
+        /** The column statistics; null before the first line and once the layout is final. */
         private @Nullable LogPrefixStatistics prefixStatistics;
 
-        /** Whether the header had a level when it was settled. */
+        /** Whether the final layout has a level column. */
         private boolean hadLevel;
 
         private int misses;
 
         LogPrefixLayout header() {
-            // After a restart the saved header counts until as many lines were seen again.
+            // After a restart, keep the saved layout until the current sample is larger than the saved one.
             if (prefixStatistics != null && prefixStatistics.lines() > lines) {
                 header = prefixStatistics.learn();
                 lines = prefixStatistics.lines();
@@ -62,50 +64,50 @@ final class LogPrefixLearner {
     }
 
     private final Map<Integer, Group> groups = new TreeMap<>();
-    /** Of the recent entries of the stream, all and those with two of the keys. */
+    /** The number of recent entries. The next two fields count those with the keys NO_TIME and LATE_TIME. */
     private int entries;
 
     private int withoutTime;
     private int withLateTime;
 
-    /** @param saved the result of {@link #save}; what is malformed is learned again */
+    /** @param saved the result of {@link #save}; malformed state is relearned */
     LogPrefixLearner(String saved) {
-        entries = number(saved, 0, 2);
-        withoutTime = number(saved, 2, 2);
-        withLateTime = number(saved, 4, 2);
+        entries = decodeDigits(saved, 0, 2);
+        withoutTime = decodeDigits(saved, 2, 2);
+        withLateTime = decodeDigits(saved, 4, 2);
         for (int i = 6; i + SAVED_GROUP_CHARS <= saved.length(); i += SAVED_GROUP_CHARS) {
             Group group = new Group();
-            char separator = MARKS.charAt(number(saved, i + 1, 1) % 3);
-            int columns = Math.min(number(saved, i + 2, 1), LogPrefixStatistics.COLUMNS_MAX);
-            char closing = MARKS.charAt(number(saved, i + 3, 1) % MARKS.length());
+            char separator = MARKS.charAt(decodeDigits(saved, i + 1, 1) % 3);
+            int columns = Math.min(decodeDigits(saved, i + 2, 1), LogPrefixStatistics.COLUMNS_MAX);
+            char closing = MARKS.charAt(decodeDigits(saved, i + 3, 1) % MARKS.length());
             group.header = new LogPrefixLayout(
                     separator, columns, columns > 0 && (separator == ' ' || closing == separator) ? closing : ' ');
-            group.lines = Math.min(number(saved, i + 4, 2), SAMPLE_LINES);
-            group.hadLevel = number(saved, i + 6, 1) == 1;
-            groups.put(number(saved, i, 1) % KEYS, group);
+            group.lines = Math.min(decodeDigits(saved, i + 4, 2), SAMPLE_LINES);
+            group.hadLevel = decodeDigits(saved, i + 6, 1) == 1;
+            groups.put(decodeDigits(saved, i, 1) % KEYS, group);
         }
     }
 
-    /** Letters and digits: six, and seven for each of the 26 keys that has a header. */
+    /** Serializes the state in base 36: six characters of counters, plus seven for each of up to 26 groups. */
     String save() {
-        StringBuilder saved = new StringBuilder(two(entries) + two(withoutTime) + two(withLateTime));
+        StringBuilder saved = new StringBuilder(encodeTwoDigits(entries) + encodeTwoDigits(withoutTime) + encodeTwoDigits(withLateTime));
         groups.forEach((key, group) -> {
             LogPrefixLayout header = group.header();
             saved.append(Character.forDigit(key, RADIX))
                     .append(MARKS.indexOf(header.separator()))
                     .append(Character.forDigit(header.columns(), RADIX))
                     .append(MARKS.indexOf(header.closing()))
-                    .append(two(group.lines))
+                    .append(encodeTwoDigits(group.lines))
                     .append(group.hadLevel ? 1 : 0);
         });
         return saved.toString();
     }
 
-    private static String two(int number) {
+    private static String encodeTwoDigits(int number) {
         return Integer.toString(RADIX * RADIX + number, RADIX).substring(1);
     }
 
-    private static int number(String saved, int from, int digits) {
+    private static int decodeDigits(String saved, int from, int digits) {
         int number = 0;
         for (int i = from; i < from + digits; i++) {
             number = number * RADIX + Math.max(0, Character.digit(CharScanner.at(saved, i), RADIX));
@@ -130,7 +132,7 @@ final class LogPrefixLearner {
         return startsWithLevel && line.isClearlyHeader(0) ? LEVEL_FIRST : showsTime(line.line()) ? LATE_TIME : NO_TIME;
     }
 
-    /** Whether hours, minutes and seconds stand near the start. */
+    /** Whether an HH:MM:SS time appears near the start of the line. */
     static boolean showsTime(String line) {
         int end = Math.clamp(line.length() - 3, 0, TIME_INDEX_MAX);
         for (int i = line.indexOf(':', 0, end); i >= 0; i = line.indexOf(':', i + 1, end)) {
@@ -165,7 +167,7 @@ final class LogPrefixLearner {
         return (withoutTime + withLateTime) * 16 > entries * 15;
     }
 
-    /** Learns from a line, and returns false if its header is settled. */
+    /** Samples a line. Returns false if its group's layout is already final. */
     boolean learn(int key, LineColumnSplitter line) {
         Group group = groups.computeIfAbsent(key, _ -> new Group());
         if (group.lines == SAMPLE_LINES) {
@@ -180,13 +182,13 @@ final class LogPrefixLearner {
         return true;
     }
 
-    /** Takes the header from the message of a builder. */
+    /** Parses and strips the header from the builder's message. */
     void read(int key, LineColumnSplitter line, LogEntryBuilder entryBuilder) {
-        // Where most lines have no time, one that has it shows it in its message.
-        int used = key == LATE_TIME && withLateTime < withoutTime ? NO_TIME : key;
-        Group group = groups.get(used);
-        // Where most lines have one, the others are banners and the like.
-        if (group == null || (used == NO_TIME && withoutTime * 4 < entries)) {
+        // If most lines have no timestamp, a late timestamp is part of the message.
+        int effectiveKey = key == LATE_TIME && withLateTime < withoutTime ? NO_TIME : key;
+        Group group = groups.get(effectiveKey);
+        // If most lines have a timestamp, the others are banners and similar headerless lines.
+        if (group == null || (effectiveKey == NO_TIME && withoutTime * 4 < entries)) {
             return;
         }
         group.header().read(line, entryBuilder);

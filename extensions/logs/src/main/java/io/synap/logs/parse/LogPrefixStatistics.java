@@ -4,8 +4,8 @@ import io.synap.logs.parse.LineColumnSplitter.Kind;
 import java.util.Arrays;
 
 /**
- * Counts what the first lines of a program have in each column, and learns their header from that. A header that changes splits
- * patterns, so what one line cannot prove must be evident, or waits for more lines. Confined to one thread.
+ * Collects per-column statistics over a program's first lines, and infers the header layout from them. A layout change
+ * splits patterns, so an ambiguous column joins the header only after enough lines. Confined to one thread.
  */
 final class LogPrefixStatistics {
     static final int BYTES = 1_750;
@@ -14,10 +14,10 @@ final class LogPrefixStatistics {
     private static final String SEPARATORS = "|\t";
     private static final int FIELDS_MAX = 8;
     private static final int WORDS_MAX = 3;
-    private static final int ENOUGH_LINES = 16;
-    private static final double MOST = 0.95;
-    private static final double MOST_FOR_TAGS = 0.75;
-    private static final double MOST_FOR_SEPARATORS = 0.97;
+    private static final int SAMPLE_LINES_MIN = 16;
+    private static final double DOMINANT_RATIO = 0.95;
+    private static final double TAG_RATIO_MIN = 0.75;
+    private static final double SEPARATOR_RATIO_MIN = 0.97;
 
     /** One column's line counts, by feature. */
     private static final class Counts {
@@ -26,12 +26,12 @@ final class LogPrefixStatistics {
         private int evident;
         private int quotes;
         private int dashes;
-        /** Here or in the next few columns. */
+        /** The lines with a dash in this column or one of the next few. */
         private int nearDashes;
-        /** The hash of the text that the majority has, and by how many lines it leads; see Boyer and Moore's vote. */
-        private int leader;
+        /** The Boyer-Moore majority vote candidate: the hash of the column's dominant text. */
+        private int majorityCandidate;
 
-        private int lead;
+        private int voteMargin;
 
         @SuppressWarnings("EnumOrdinal") // An EnumMap would take several times the memory.
         void add(LineColumnSplitter line, int index) {
@@ -46,25 +46,25 @@ final class LogPrefixStatistics {
                 isDashNear |= line.is(i, "-");
             }
             nearDashes += isDashNear ? 1 : 0;
-            leader = lead == 0 ? text.hashCode() : leader;
-            lead += leader == text.hashCode() ? 1 : -1;
+            majorityCandidate = voteMargin == 0 ? text.hashCode() : majorityCandidate;
+            voteMargin += majorityCandidate == text.hashCode() ? 1 : -1;
         }
 
-        @SuppressWarnings("EnumOrdinal") // See add.
+        @SuppressWarnings("EnumOrdinal") // an array is smaller than an EnumMap
         int of(Kind kind) {
             return kinds[kind.ordinal()];
         }
     }
 
     private final Counts[] columns = new Counts[COLUMNS_MAX];
-    /** For each separator and each number of fields, how many lines have at least so many. */
+    /** Indexed by separator and n: the number of lines with at least n such separators. */
     private final short[][] fields = new short[SEPARATORS.length()][FIELDS_MAX + 1];
 
-    /** For each separator and each field, how many words in lower case the lines have after a blank. */
+    /** Indexed by separator and field: the number of lower-case words that follow a space. */
     private final int[][] words = new int[SEPARATORS.length()][FIELDS_MAX + 1];
 
     private int lines;
-    /** Those in which a separator follows a time or a level at once. */
+    /** The number of lines in which a separator directly follows a leading time or level. */
     private int evidentlySeparated;
 
     LogPrefixStatistics() {
@@ -77,9 +77,9 @@ final class LogPrefixStatistics {
         return lines;
     }
 
-    /** Whether one of so many columns is the level. */
+    /** Whether one of the first {@code count} columns is the level. */
     boolean hasLevel(int count) {
-        return Arrays.stream(columns).limit(count).anyMatch(column -> isMost(column.of(Kind.LEVEL)));
+        return Arrays.stream(columns).limit(count).anyMatch(column -> isDominant(column.of(Kind.LEVEL)));
     }
 
     void add(LineColumnSplitter line) {
@@ -115,7 +115,7 @@ final class LogPrefixStatistics {
     }
 
     /** The message is the last field, unless an earlier one has far more words, as in ActiveMQ's log. */
-    private LogPrefixLayout ofFields(char separator, int count, int[] byField) {
+    private LogPrefixLayout inferDelimitedLayout(char separator, int count, int[] byField) {
         int message = count;
         int most = 2 * Arrays.stream(byField).skip(count).sum() + lines;
         for (int field = 1; field < count; field++) {
@@ -127,7 +127,10 @@ final class LogPrefixStatistics {
         return new LogPrefixLayout(separator, message, message == count ? ' ' : separator);
     }
 
-    /** Counts separators before the last possible message. That is not empty, and not the JSON that zap appends. */
+    /**
+     * Counts the separators before the last field that can be the message, which excludes an empty field and zap's
+     * trailing JSON.
+     */
     private static int separators(String line, char separator) {
         int count = 0;
         int last = -1;
@@ -140,55 +143,55 @@ final class LogPrefixStatistics {
     }
 
     LogPrefixLayout learn() {
-        for (int i = 0; i < fields.length && (lines >= ENOUGH_LINES || isMost(evidentlySeparated)); i++) {
+        for (int i = 0; i < fields.length && (lines >= SAMPLE_LINES_MIN || isDominant(evidentlySeparated)); i++) {
             for (int count = FIELDS_MAX; count >= 2; count--) {
-                if (fields[i][count] >= lines * MOST_FOR_SEPARATORS) {
-                    return ofFields(SEPARATORS.charAt(i), count, words[i]);
+                if (fields[i][count] >= lines * SEPARATOR_RATIO_MIN) {
+                    return inferDelimitedLayout(SEPARATORS.charAt(i), count, words[i]);
                 }
             }
         }
-        LogPrefixLayout header = ofColumns();
+        LogPrefixLayout header = inferWhitespaceLayout();
         int count = header.columns();
         boolean endsWithDash = header.closing() == ' '
                 && count > 0
                 && count < COLUMNS_MAX
-                && isMost(columns[count].nearDashes)
-                && (varies(count) || isMost(columns[count].of(Kind.NAME)));
+                && isDominant(columns[count].nearDashes)
+                && (varies(count) || isDominant(columns[count].of(Kind.NAME)));
         return endsWithDash ? new LogPrefixLayout(' ', count + 1, '-') : header;
     }
 
     /** The header ends with the last column that is almost never a word. A few words, such as a host, can stand before it. */
-    private LogPrefixLayout ofColumns() {
+    private LogPrefixLayout inferWhitespaceLayout() {
         LogPrefixLayout header = LogPrefixLayout.NONE;
         int wordsMax = WORDS_MAX;
         boolean hasLevel = false;
         for (int index = 0; index < COLUMNS_MAX && index - header.columns() <= wordsMax; index++) {
             Counts column = columns[index];
-            // That of an access log starts with the request in quotes.
-            if (!isMost(column.lines) || isMost(column.quotes)) {
+            // An access log's message starts at the quoted request.
+            if (!isDominant(column.lines) || isDominant(column.quotes)) {
                 break;
             }
             boolean isTagged = wordsMax == 0;
-            boolean isTag = !isTagged && column.of(Kind.TAG) >= lines * MOST_FOR_TAGS;
-            if (isTagged ? isMost(column.of(Kind.PUNCTUATION)) : accepts(index, header.columns(), isTag, hasLevel)) {
+            boolean isTag = !isTagged && column.of(Kind.TAG) >= lines * TAG_RATIO_MIN;
+            if (isTagged ? isDominant(column.of(Kind.PUNCTUATION)) : isHeaderColumn(index, header.columns(), isTag, hasLevel)) {
                 header = new LogPrefixLayout(
-                        ' ', index + 1, isTag ? ':' : isMost(column.dashes) && index > 0 ? '-' : ' ');
-                hasLevel |= isMost(column.of(Kind.LEVEL));
+                        ' ', index + 1, isTag ? ':' : isDominant(column.dashes) && index > 0 ? '-' : ' ');
+                hasLevel |= isDominant(column.of(Kind.LEVEL));
                 wordsMax = isTagged || isTag ? 0 : hasLevel ? 1 : wordsMax;
             }
         }
         return header;
     }
 
-    /** @param accepted how many columns the header has without this one and the words before it */
-    private boolean accepts(int index, int accepted, boolean isTag, boolean hasLevel) {
+    /** Whether a column belongs to the header. @param accepted the number of header columns accepted so far */
+    private boolean isHeaderColumn(int index, int accepted, boolean isTag, boolean hasLevel) {
         Counts column = columns[index];
         boolean isEvident = column.evident * 3 >= lines;
         int words = column.of(Kind.WORD) + column.of(Kind.NAME) + (hasLevel && !isEvident ? column.of(Kind.LEVEL) : 0);
-        if (!isTag && !isMost(column.lines - words)) {
+        if (!isTag && !isDominant(column.lines - words)) {
             return false;
         }
-        boolean isTime = isMost(column.of(Kind.TIME));
+        boolean isTime = isDominant(column.of(Kind.TIME));
         if (column.of(Kind.NUMBER) * 2 > lines) {
             // A number that stays in the message becomes a variable, which does no harm.
             return index == accepted && !hasLevel;
@@ -200,20 +203,20 @@ final class LogPrefixStatistics {
                     || index == accepted
                     || !(isSentence
                             || hasLevel
-                            || (isMost(columns[0].of(Kind.TIME)) && !precedesLevel(index, accepted)));
+                            || (isDominant(columns[0].of(Kind.TIME)) && !precedesLevel(index, accepted)));
         }
-        if (index == 0 && (isTag || isMost(column.of(Kind.LEVEL)))) {
-            return varies(0) || isMost(columns[1].of(Kind.TIME));
+        if (index == 0 && (isTag || isDominant(column.of(Kind.LEVEL)))) {
+            return varies(0) || isDominant(columns[1].of(Kind.TIME));
         }
-        if (isTag || isMost(column.of(Kind.LEVEL))) {
+        if (isTag || isDominant(column.of(Kind.LEVEL))) {
             return index == accepted || varies(index);
         }
-        return followsNames(index, accepted) || varies(accepted) || (isTime && index == 1 && lines >= ENOUGH_LINES);
+        return followsNames(index, accepted) || varies(accepted) || (isTime && index == 1 && lines >= SAMPLE_LINES_MIN);
     }
 
     private boolean followsNames(int index, int accepted) {
         return Arrays.stream(columns, accepted, index)
-                .allMatch(column -> isMost(column.of(Kind.NAME) + column.of(Kind.NUMBER)));
+                .allMatch(column -> isDominant(column.of(Kind.NAME) + column.of(Kind.NUMBER)));
     }
 
     /** Whether a column stands between names and an evident level. Then the message has not started yet. */
@@ -222,15 +225,18 @@ final class LogPrefixStatistics {
                 && Arrays.stream(columns)
                         .skip(index + 1L)
                         .limit(WORDS_MAX + 1L)
-                        .anyMatch(column -> isMost(column.of(Kind.LEVEL)) && isMost(column.evident));
+                        .anyMatch(column -> isDominant(column.of(Kind.LEVEL)) && isDominant(column.evident));
     }
 
-    /** The lines of one statement have the same words, and so have the first few lines of many logs. */
+    /**
+     * Whether a column's text varies. This needs enough lines, because the first few lines of a log often repeat one
+     * statement.
+     */
     private boolean varies(int index) {
-        return lines >= ENOUGH_LINES && columns[index].lead < lines * (2 * MOST - 1);
+        return lines >= SAMPLE_LINES_MIN && columns[index].voteMargin < lines * (2 * DOMINANT_RATIO - 1);
     }
 
-    private boolean isMost(int count) {
-        return count >= lines * MOST;
+    private boolean isDominant(int count) {
+        return count >= lines * DOMINANT_RATIO;
     }
 }

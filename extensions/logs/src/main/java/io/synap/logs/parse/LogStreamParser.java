@@ -7,29 +7,33 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Parses the lines of one program, and detects their format. Confined to one thread. */
+/**
+ * Parses one stream of log lines into entries. It detects each line's format, learns unknown header layouts, and joins
+ * continuation lines such as stack traces. Each container and each of stdout and stderr has its own multiline state.
+ * Confined to one thread.
+ */
 public final class LogStreamParser {
     /** The format of the rest of an entry that was parsed in an earlier call, or that another entry has interrupted. */
     public static final String CONTINUATION = "continuation";
 
     private static final int BYTES = 1_300;
     private static final int CONTAINERS_MAX = 64;
-    /** Of a message whose lines are not indented. */
+    /** The line limit for a multiline message whose lines are not indented. */
     private static final int MESSAGE_LINES_MAX = 100;
 
     /** An entry and the index of its first line. */
     private record Started(LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
 
-    private final ProgramOutput standard;
-    private final ProgramOutput error;
-    /** By name, the least recently used one first. What they have learned is not saved. */
+    private final ProgramOutput stdout;
+    private final ProgramOutput stderr;
+    /** The per-container state by name, least recently used first. It is not included in {@link #save}. */
     private final Map<String, ProgramOutput> containers = new LinkedHashMap<>();
 
-    private final TimestampParser times = new TimestampParser();
+    private final TimestampParser timestampParser = new TimestampParser();
     private final LogPrefixLearner prefixLearner;
-    private final LogFormats ownFormats;
+    private final LogFormats projectFormats;
     private final LogFormatDetector formats;
-    /** That of the last line. */
+    /** The output that the last line came from. */
     private ProgramOutput output;
 
     /** @param saved the result of {@link #save}; empty for a program that is not known yet */
@@ -37,20 +41,20 @@ public final class LogStreamParser {
         this(saved, LogFormats.NONE);
     }
 
-    /** @param ownFormats those of the project, which win over the built-in ones */
-    public LogStreamParser(String saved, LogFormats ownFormats) {
-        this.ownFormats = ownFormats;
+    /** @param projectFormats the project's formats, which take precedence over the built-in ones */
+    public LogStreamParser(String saved, LogFormats projectFormats) {
+        this.projectFormats = projectFormats;
         prefixLearner = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
-        formats = new LogFormatDetector(times, prefixLearner, ownFormats);
-        standard = new ProgramOutput(formats);
-        error = new ProgramOutput(formats);
+        formats = new LogFormatDetector(timestampParser, prefixLearner, projectFormats);
+        stdout = new ProgramOutput(formats);
+        stderr = new ProgramOutput(formats);
         char order = CharScanner.at(saved, 1);
-        output = CharScanner.isUpper(order) ? error : standard;
+        output = CharScanner.isUpper(order) ? stderr : stdout;
         output.multilineDetector.restore(CharScanner.at(saved, 0));
-        times.setDayFirst(order == 'd' || order == 'D');
+        timestampParser.setDayFirst(order == 'd' || order == 'D');
     }
 
-    /** The body of an entry without what a container's runtime or syslog has put around each line. Thread-safe. */
+    /** Strips the container runtime or syslog wrapper from each line of an entry's body. Thread-safe. */
     public static String unwrap(String body) {
         LogFormatDetector formats =
                 new LogFormatDetector(new TimestampParser(), new LogPrefixLearner(""), LogFormats.NONE);
@@ -70,22 +74,22 @@ public final class LogStreamParser {
     }
 
     /**
-     * Returns the entries of the next lines. Every line is in exactly one of them; none is held back for the next call.
+     * Parses the next lines into entries. Every line ends up in exactly one entry; none is held back for the next call.
      *
-     * @param zone of times that have none
-     * @param nowMillis when the lines were received, for times without a year
+     * @param zone the zone for timestamps without an offset
+     * @param nowMillis the receive time, used for timestamps without a year
      */
     public List<ParsedLogEntry> parse(List<RawLogLine> lines, ZoneId zone, long nowMillis) {
-        times.at(zone, nowMillis);
+        timestampParser.at(zone, nowMillis);
         List<Started> started = new ArrayList<>(lines.size());
-        // The entry with the last exception, until its frames follow.
-        int thrown = -1;
+        // The index of the last entry that names an exception and still awaits its stack frames.
+        int exceptionIndex = -1;
         for (int i = 0; i < lines.size(); i++) {
             RawLogLine line = lines.get(i);
             LogEntryBuilder entryBuilder = formats.open(line.whole() ? withoutBlankStart(line.text()) : line.text());
-            ProgramOutput own = outputOf(entryBuilder);
-            boolean follows = i > 0 && own == output;
-            output = own;
+            ProgramOutput lineOutput = outputOf(entryBuilder);
+            boolean follows = i > 0 && lineOutput == output;
+            output = lineOutput;
             String text = entryBuilder.isUnparsedLine() ? entryBuilder.message : "";
             if (entryBuilder.isPartial && !line.whole() && !output.multilineDetector.isAwaiting()) {
                 joinParts(entryBuilder, lines.subList(i + 1, lines.size()));
@@ -94,7 +98,7 @@ public final class LogStreamParser {
             if (!continues || !follows) {
                 started.add(new Started(entryBuilder, i, line.whole(), output, continues));
             }
-            thrown = follows ? thrown : -1;
+            exceptionIndex = follows ? exceptionIndex : -1;
             if (continues && !entryBuilder.detail.isEmpty()) {
                 started.getLast().entryBuilder.field(entryBuilder.detail, entryBuilder.message);
             } else if (continues
@@ -103,13 +107,13 @@ public final class LogStreamParser {
                 started.getLast().entryBuilder.secondLine = text;
             }
             if (line.whole() || !(continues || entryBuilder.isBare)) {
-                thrown = -1;
+                exceptionIndex = -1;
             } else if (continues && MultilineDetector.isJavaFrame(text)) {
-                joinException(started, thrown, i);
-                thrown = -1;
+                joinException(started, exceptionIndex, i);
+                exceptionIndex = -1;
             } else if (MultilineDetector.namesException(text)
-                    && (thrown < 0 || text.startsWith("Exception in thread "))) {
-                thrown = started.size() - 1;
+                    && (exceptionIndex < 0 || text.startsWith("Exception in thread "))) {
+                exceptionIndex = started.size() - 1;
             }
         }
         return entries(started, lines);
@@ -117,17 +121,17 @@ public final class LogStreamParser {
 
     private ProgramOutput outputOf(LogEntryBuilder entryBuilder) {
         if (entryBuilder.container.isEmpty()) {
-            return entryBuilder.isFromStandardError() ? error : standard;
+            return entryBuilder.isFromStandardError() ? stderr : stdout;
         }
-        ProgramOutput known = containers.remove(entryBuilder.container);
-        ProgramOutput own = known != null
-                ? known
-                : new ProgramOutput(new LogFormatDetector(times, new LogPrefixLearner(""), ownFormats));
-        containers.put(entryBuilder.container, own);
+        ProgramOutput cached = containers.remove(entryBuilder.container);
+        ProgramOutput containerOutput = cached != null
+                ? cached
+                : new ProgramOutput(new LogFormatDetector(timestampParser, new LogPrefixLearner(""), projectFormats));
+        containers.put(entryBuilder.container, containerOutput);
         if (containers.size() > CONTAINERS_MAX) {
             containers.remove(containers.keySet().iterator().next());
         }
-        return own;
+        return containerOutput;
     }
 
     private List<ParsedLogEntry> entries(List<Started> started, List<RawLogLine> lines) {
@@ -168,7 +172,10 @@ public final class LogStreamParser {
         return entry.entryBuilder.unknownLine.isEmpty() ? lines.get(entry.line).text() : entry.entryBuilder.unknownLine;
     }
 
-    /** The index after the lines without a header that continue the message of an entry. A failure never hides in a harmless entry. */
+    /**
+     * Returns the index after the headerless lines that continue an entry's message. A line with its own level is never
+     * folded into an entry below WARN.
+     */
     private static int afterMessage(List<Started> started, int index) {
         Started head = started.get(index);
         int next = index + 1;
@@ -189,7 +196,10 @@ public final class LogStreamParser {
         return next - index > MESSAGE_LINES_MAX ? index + 1 : next;
     }
 
-    /** The level or the message of JSON can be in any part of a line that the runtime of a container has split. */
+    /**
+     * Reassembles a line that the container runtime split, because the level or the JSON message can be in any
+     * fragment.
+     */
     private void joinParts(LogEntryBuilder first, List<RawLogLine> after) {
         StringBuilder joined = new StringBuilder(first.message);
         for (RawLogLine each : after) {
@@ -209,15 +219,15 @@ public final class LogStreamParser {
     }
 
     /**
-     * Only a frame proves that the lines before it were part of a stack trace: the further lines of a message, or a class whose
-     * name does not tell that it is an exception.
+     * Joins earlier lines into a stack trace once a frame confirms it: the rest of a multiline exception message, or a
+     * class whose name does not look like an exception.
      *
-     * @param thrown the entry with the exception; -1 if none is known
+     * @param exceptionIndex the index of the entry with the exception; -1 if unknown
      */
-    private static void joinException(List<Started> started, int thrown, int frameLine) {
+    private static void joinException(List<Started> started, int exceptionIndex, int frameLine) {
         Started last = started.getLast();
-        if (thrown >= 0 && started.size() - thrown <= MESSAGE_LINES_MAX) {
-            started.subList(thrown + 1, started.size()).clear();
+        if (exceptionIndex >= 0 && started.size() - exceptionIndex <= MESSAGE_LINES_MAX) {
+            started.subList(exceptionIndex + 1, started.size()).clear();
         } else if (started.size() > 1
                 && last.line == frameLine - 1
                 && last.entryBuilder.isBare
@@ -237,9 +247,9 @@ public final class LogStreamParser {
         RawLogLine first = lines.get(start.line);
         if (start.isRest) {
             entryBuilder.format = CONTINUATION;
-            long own = entryBuilder.timeNanos;
+            long lineTimeNanos = entryBuilder.timeNanos;
             inherit(start.output.last, entryBuilder);
-            entryBuilder.time(own, true);
+            entryBuilder.time(lineTimeNanos, true);
         } else {
             TraceIdExtractor.find(first.text(), entryBuilder);
         }
@@ -265,12 +275,12 @@ public final class LogStreamParser {
 
     /** The learned state, in at most 256 characters. */
     public String save() {
-        // A capital letter tells that the last line was of standard error.
-        String orders = output == error ? "DM" : "dm";
-        return "" + output.multilineDetector.save() + orders.charAt(times.isDayFirst() ? 0 : 1) + prefixLearner.save();
+        // An upper-case letter means that the last line came from stderr.
+        String orders = output == stderr ? "DM" : "dm";
+        return "" + output.multilineDetector.save() + orders.charAt(timestampParser.isDayFirst() ? 0 : 1) + prefixLearner.save();
     }
 
-    /** About how much heap it uses. */
+    /** The estimated heap usage. */
     public long bytes() {
         long bytes = BYTES + formats.bytes();
         for (ProgramOutput each : containers.values()) {

@@ -5,10 +5,10 @@ final class LogfmtParser {
     private LogfmtParser() {}
 
     /**
-     * Whether the text from this index on consists of pairs; if not, the builder is unchanged. Pairs without a message
-     * stay the message.
+     * Parses key=value pairs from this index. Returns false and leaves the builder unchanged for other text. Without a
+     * message key, the pairs remain the message.
      *
-     * @param takesMessage false if the builder has its message
+     * @param takesMessage false if the builder already has its message
      */
     static boolean read(
             String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {

@@ -14,7 +14,7 @@ public final class MultilineDetector {
         CONTINUED,
         /** The next line that is not indented names the exception. */
         PYTHON_FRAMES,
-        /** Functions are not indented. */
+        /** Inside a Go stack trace, whose function lines are not indented. */
         GO_FRAMES,
         /** Another traceback starts an entry, unless a line has chained it to this one. */
         PYTHON_ENDED
@@ -38,7 +38,7 @@ public final class MultilineDetector {
         "[signal SIG"
     };
 
-    /** The drivers of Python add these to the message of an exception. */
+    /** The line prefixes that Python's SQL drivers add to an exception message. */
     private static final String[] SQL_DETAILS = {
         "LINE ", "DETAIL:  ", "HINT:  ", "CONTEXT:  ", "[SQL: ", "[parameters: ", "(Background on "
     };
@@ -59,7 +59,10 @@ public final class MultilineDetector {
     private State state = State.NONE;
     private int untimedLinesLeft;
     private boolean started;
-    /** Rust writes the message of a panic on the next line, and a container's runtime splits long lines. */
+    /**
+     * Whether the next line must continue the entry: after a Rust panic header, or after a line split by the container
+     * runtime.
+     */
     private boolean awaitsMessage;
 
     /** The state as one digit or letter. */
@@ -76,13 +79,13 @@ public final class MultilineDetector {
         awaitsMessage = (bits & 1) != 0;
     }
 
-    /** The next line starts an entry, whatever it is. */
+    /** Forces the next line to start an entry. */
     void end() {
         started = false;
     }
 
-    /** The next line continues the entry, whatever it is. */
-    void await() {
+    /** Forces the next line to continue the entry. */
+    void expectContinuation() {
         awaitsMessage = true;
     }
 
@@ -95,13 +98,13 @@ public final class MultilineDetector {
         return started;
     }
 
-    /** Whether no line has continued the entry, and it is no stack trace. */
+    /** Whether the entry has no continuation line yet and is not a stack trace. */
     boolean isAtFirstLine() {
         return state == State.FIRST_LINE;
     }
 
-    /** The format of the entry has taken a line. */
-    void joined() {
+    /** Records that the entry's multiline format consumed a line. */
+    void onLineJoined() {
         awaitsMessage = false;
         state = State.FIRST_LINE;
     }
@@ -155,8 +158,8 @@ public final class MultilineDetector {
         return false;
     }
 
-    /** {@code cart.rb:7:in `total': message (Class)} */
-    private static boolean isOfRuby(String line) {
+    /** Whether the line is a Ruby exception, such as {@code cart.rb:7:in `total': message (Class)}. */
+    private static boolean isRubyException(String line) {
         return line.endsWith(")")
                 && line.indexOf(":in ", 0, Math.min(line.length(), CharScanner.wordEnd(line, 0) + 1)) > 0
                 && line.contains("': ");
@@ -175,7 +178,7 @@ public final class MultilineDetector {
         }
         return startsWithAny(line, CRASHES)
                         || isPanic(line)
-                        || isOfRuby(line)
+                        || isRubyException(line)
                         || line.startsWith("** (")
                         || line.startsWith("Traceback (")
                         || namesException(line)
@@ -190,7 +193,7 @@ public final class MultilineDetector {
                 || (!line.isEmpty() && isException(line));
     }
 
-    /** Whether the line starts as a class does that has a package or an outer class. */
+    /** Whether the line starts with a qualified or nested class name. */
     static boolean namesClass(String line) {
         int end = line.isEmpty() ? 0 : nameEnd(line);
         return line.lastIndexOf('.', end - 2) > 0 || line.lastIndexOf('$', end - 2) > 0;
@@ -248,7 +251,10 @@ public final class MultilineDetector {
         return line.charAt(0) == '\t' || (line.charAt(0) == ' ' && !startsWithPaddedLevel(line));
     }
 
-    /** The blanks that pad a level, as in " INFO" above "ERROR", are no indentation. Several blanks count only before a time. */
+    /**
+     * Whether leading spaces only right-align a level, as with " INFO" above "ERROR". More than one space qualifies
+     * only if the line has a timestamp.
+     */
     private static boolean startsWithPaddedLevel(String line) {
         int start = CharScanner.blanksEnd(line, 0);
         if (!CharScanner.isUpper(CharScanner.at(line, start + LEVEL_CHARS_MIN - 1))) {
@@ -267,7 +273,10 @@ public final class MultilineDetector {
         return open > 0 && line.endsWith(")") && line.lastIndexOf(' ', open) < 0;
     }
 
-    /** "Error: …" is an ordinary message too, so the name must say more. */
+    /**
+     * Whether the line starts with an exception class. A bare "Error" does not count, because ordinary messages start
+     * with it too.
+     */
     static boolean isException(String line) {
         int end = nameEnd(line);
         return line.startsWith("Exception", end - "Exception".length())

@@ -3,14 +3,14 @@ package io.synap.logs.parse;
 import java.util.Map;
 
 /**
- * One log entry: a line, or a line with its stack trace. A text that is not known is empty. Immutable.
+ * One log entry: a line, or a line with its stack trace. Unknown string fields are empty. Immutable.
  *
- * @param body all its lines as they were received, joined by line feeds
- * @param message what the program has written, without the header and the further lines; its pattern is mined
- * @param timeNanos since 1970; 0 if it has no time
- * @param format the name of its format, or {@link #UNPARSED}
- * @param lines how many received lines it has
- * @param continuation whether it is the rest of an entry that was parsed earlier
+ * @param body all lines as received, joined by line feeds
+ * @param message the text without the header and continuation lines; patterns are mined from it
+ * @param timeNanos epoch nanoseconds; 0 if the entry has no timestamp
+ * @param format the format name, or {@link #UNPARSED}
+ * @param lines the number of received lines in the entry
+ * @param continuation whether this is the rest of an entry that was parsed earlier
  */
 public record ParsedLogEntry(
         String body,
@@ -34,7 +34,7 @@ public record ParsedLogEntry(
     }
 
     /** This entry, with the given time if it has none. */
-    ParsedLogEntry orAt(long nanos) {
+    ParsedLogEntry withDefaultTime(long nanos) {
         return timeNanos != 0 || nanos == 0
                 ? this
                 : new ParsedLogEntry(
@@ -52,7 +52,7 @@ public record ParsedLogEntry(
                         continuation);
     }
 
-    /** A line that is kept whole. */
+    /** Creates an entry whose message is the whole unparsed line. */
     public static ParsedLogEntry unparsed(String text) {
         return new ParsedLogEntry(text, text, 0, LogEntryLevel.UNKNOWN, "", "", "", "", Map.of(), UNPARSED, 1, false);
     }

@@ -4,17 +4,17 @@ import io.synap.logs.parse.LogHeaderSearch.LevelPositionLearner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where the entries of one output of one program end. A log can mix containers, and standard output with standard error; an
- * entry has the lines of only one of them. Confined to one thread.
+ * Finds entry boundaries in one output stream of one program. A log can interleave containers, stdout and stderr, but
+ * an entry's lines all come from one of them. Confined to one thread.
  */
 final class ProgramOutput {
-    /** An entry of a multiline format ends here even if no other one starts. */
+    /** The line limit for an entry in a multiline format. */
     private static final int OPEN_LINES_MAX = 1_000;
 
     private static final int RECENT_ENTRIES_MAX = 1_024;
-    private static final int HEADED_ENTRIES_MIN = 5;
-    /** With more lines without a header for each one with a header, they are the program's usual output. */
-    private static final int HEADLESS_RATIO_MAX = 8;
+    private static final int ENTRIES_WITH_HEADER_MIN = 5;
+    /** Above this ratio of headerless lines to lines with a header, headerless lines are entries of their own. */
+    private static final int HEADERLESS_RATIO_MAX = 8;
 
     final MultilineDetector multilineDetector = new MultilineDetector();
     final LevelPositionLearner levels = new LevelPositionLearner();
@@ -22,21 +22,21 @@ final class ProgramOutput {
     /** The fields that a continuation inherits. */
     final LogEntryBuilder last = new LogEntryBuilder("");
 
-    /** Sees the messages of syslog, where each line of a stack trace has a header. */
-    private final MultilineDetector messages = new MultilineDetector();
+    /** Detects continuations inside syslog messages, where each line of a stack trace has its own header. */
+    private final MultilineDetector syslogMultilineDetector = new MultilineDetector();
 
     private String process = "";
-    /** The entry whose format decides about the next lines. */
-    private @Nullable LogFormatValues open;
+    /** The current multiline entry, whose format decides whether the next lines continue it. */
+    private @Nullable LogFormatValues openEntry;
 
     private int openLines;
-    /** The first line of the last entry, while only the end of the batch can give it a level; else empty. */
+    /** The last entry's first line, if its level is undetermined until the batch ends; otherwise empty. */
     private String unfinishedLine = "";
 
     private boolean wasOneLine;
     private boolean wasInfo;
-    private int headed;
-    private int headless;
+    private int entriesWithHeader;
+    private int entriesWithoutHeader;
 
     ProgramOutput(LogFormatDetector formats) {
         this.formats = formats;
@@ -47,11 +47,11 @@ final class ProgramOutput {
         boolean whole = raw.whole();
         boolean isPartial = entryBuilder.isPartial;
         boolean mayContinue = multilineDetector.isStarted() && !whole;
-        // The message of JSON is no line: it can look like a stack trace, or be empty.
+        // Pass a placeholder for parsed JSON, whose message could look like a stack trace or be empty.
         boolean continues = !whole && continues(entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}");
         if (!continues) {
             formats.read(entryBuilder);
-            open = entryBuilder.multilineValues;
+            openEntry = entryBuilder.multilineValues;
             openLines = 0;
             remember(entryBuilder);
             if (entryBuilder.headerKey >= 0) {
@@ -62,10 +62,10 @@ final class ProgramOutput {
             continues = (continuesInSyslog(entryBuilder) || !entryBuilder.detail.isEmpty()) && mayContinue;
         }
         if (whole) {
-            readFurtherLines(raw.text());
+            readContinuationLines(raw.text());
             multilineDetector.end();
         } else if (isPartial) {
-            multilineDetector.await();
+            multilineDetector.expectContinuation();
         }
         return continues;
     }
@@ -76,7 +76,7 @@ final class ProgramOutput {
         unfinishedLine = "";
     }
 
-    /** Whether the line starts a stack trace that the entry before it has not logged. */
+    /** Whether the line starts an uncaught exception's stack trace, unrelated to the previous entry. */
     private boolean isUncaught(String line) {
         if (!multilineDetector.isAtFirstLine() || !MultilineDetector.startsTrace(line)) {
             return false;
@@ -91,19 +91,19 @@ final class ProgramOutput {
         return wasOneLine || (wasInfo && line.startsWith("Traceback ("));
     }
 
-    private void readFurtherLines(String text) {
-        if (open != null) {
+    private void readContinuationLines(String text) {
+        if (openEntry != null) {
             String[] lines = CharScanner.withoutColours(text).split("\n", OPEN_LINES_MAX);
             for (int i = 1; i < lines.length; i++) {
                 continuesOpen(lines[i].stripTrailing());
             }
-            open = null;
+            openEntry = null;
         }
     }
 
     private boolean continues(String line) {
         if (continuesOpen(line)) {
-            multilineDetector.joined();
+            multilineDetector.onLineJoined();
             return true;
         }
         if (!multilineDetector.isAwaiting() && (isUncaught(line) || formats.isPaddedHeader(line))) {
@@ -113,7 +113,7 @@ final class ProgramOutput {
     }
 
     private boolean continuesOpen(String line) {
-        LogFormatValues values = open;
+        LogFormatValues values = openEntry;
         if (values == null) {
             return false;
         }
@@ -121,18 +121,18 @@ final class ProgramOutput {
         // A built-in format must not take the lines of another program in the same stream.
         if (++openLines <= OPEN_LINES_MAX
                 && !(format.isBuiltIn && formats.startsWithHeader(line, values.entryBuilder))) {
-            if (!values.hasMessage() && formats.readFurtherLine(line, values)) {
+            if (!values.hasMessage() && formats.readContinuationLine(line, values)) {
                 return true;
             }
             if (format.entryStart != null && !formats.startsEntry(format, format.entryStart, line)) {
-                formats.readFurtherLine(line, values);
+                formats.readContinuationLine(line, values);
                 return true;
             }
         }
         if (format.entryStart != null) {
             multilineDetector.end();
         }
-        open = null;
+        openEntry = null;
         return false;
     }
 
@@ -146,29 +146,29 @@ final class ProgramOutput {
         String message =
                 syslog.message().startsWith("#011") ? "\t" + syslog.message().substring(4) : syslog.message();
         boolean isFrame = message.startsWith("at ", CharScanner.blanksEnd(message, 0));
-        if (!process.equals(syslog.processId()) || (messages.isAtFirstLine() && !isFrame)) {
-            messages.end();
+        if (!process.equals(syslog.processId()) || (syslogMultilineDetector.isAtFirstLine() && !isFrame)) {
+            syslogMultilineDetector.end();
         }
         process = syslog.processId();
-        return messages.continuesEntry(message);
+        return syslogMultilineDetector.continuesEntry(message);
     }
 
     /** Counts an entry that is completely parsed. */
     void count(LogEntryBuilder entryBuilder) {
         remember(entryBuilder);
-        headless += entryBuilder.hasNoHeader ? 1 : 0;
-        headed += entryBuilder.hasNoHeader || entryBuilder.isOneLine ? 0 : 1;
-        if (headed + headless >= RECENT_ENTRIES_MAX) {
-            headed /= 2;
-            headless /= 2;
+        entriesWithoutHeader += entryBuilder.hasNoHeader ? 1 : 0;
+        entriesWithHeader += entryBuilder.hasNoHeader || entryBuilder.isOneLine ? 0 : 1;
+        if (entriesWithHeader + entriesWithoutHeader >= RECENT_ENTRIES_MAX) {
+            entriesWithHeader /= 2;
+            entriesWithoutHeader /= 2;
         }
     }
 
     /** Whether the program starts its entries with a header, so that a line without one continues a message. */
     boolean writesHeaders(LogEntryBuilder head) {
         // Many programs without headers start a few lines with a level.
-        int ratio = head.timeNanos == 0 ? 1 : HEADLESS_RATIO_MAX;
+        int ratio = head.timeNanos == 0 ? 1 : HEADERLESS_RATIO_MAX;
         ratio *= head.level.compareTo(LogEntryLevel.ERROR) >= 0 ? 3 : 1;
-        return headed >= HEADED_ENTRIES_MIN && headless <= ratio * headed;
+        return entriesWithHeader >= ENTRIES_WITH_HEADER_MIN && entriesWithoutHeader <= ratio * entriesWithHeader;
     }
 }

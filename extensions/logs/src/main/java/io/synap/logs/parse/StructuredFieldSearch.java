@@ -14,7 +14,7 @@ final class StructuredFieldSearch {
     private static final int TEXT = 4;
     private static final int STATUS = 5;
     private static final int PATH = 6;
-    /** Such a word only qualifies the one before it, as in time_local. */
+    /** The role of a word that only qualifies the preceding word, like "local" in time_local. */
     private static final int SUFFIX = 7;
 
     private static final KeywordSet WORDS = new KeywordSet(
@@ -40,7 +40,7 @@ final class StructuredFieldSearch {
         this.times = times;
     }
 
-    /** Completes the builder, and returns whether it has got a message. */
+    /** Fills in the builder's missing properties, and returns whether a message was found. */
     static boolean complete(LogEntryBuilder entryBuilder, TimestampParser times, boolean needsMessage) {
         StructuredFieldSearch search = new StructuredFieldSearch(times);
         for (Map.Entry<String, String> each : entryBuilder.fields().entrySet()) {
@@ -70,16 +70,16 @@ final class StructuredFieldSearch {
 
     private void add(String key, String value, boolean needsTime) {
         int role = role(key, key.length());
-        // A field at the top wins over a nested one.
+        // A top-level field outranks a nested one.
         int rank = key.indexOf('.') < 0 ? 2 : 1;
         if (value.length() <= VALUE_CHARS_MAX) {
             int rankAsTime = role == TIME ? rank + 2 : rank;
             if (needsTime
                     && rankAsTime > timeRank
                     && (role == TIME || (value.length() > 14 && value.indexOf(':') > 0))) {
-                long found = times.parse(value);
-                boolean isTime = found != 0 && (value.indexOf(':') > 0 || value.indexOf('-') < 0);
-                nanos = isTime ? found : nanos;
+                long parsedNanos = times.parse(value);
+                boolean isTime = parsedNanos != 0 && (value.indexOf(':') > 0 || value.indexOf('-') < 0);
+                nanos = isTime ? parsedNanos : nanos;
                 timeRank = isTime ? rankAsTime : timeRank;
             }
             addLevel(role, value, role == LEVEL ? rank + 2 : rank);
@@ -100,23 +100,23 @@ final class StructuredFieldSearch {
         }
     }
 
-    /** Numbers are left out, because each program has its own scale. */
+    /** Considers a field as the level. Numeric levels are ignored, because each program has its own scale. */
     private void addLevel(int role, String value, int rank) {
         boolean isUpper = CharScanner.isUpper(CharScanner.at(value, Math.max(0, value.length() - 1)));
         boolean isNamed = role == KIND || role == STATUS || role == TEXT;
         boolean mayBeLevel = value.length() > 2 ? isNamed || isUpper : role == KIND && isUpper;
-        LogEntryLevel found = role == LEVEL
+        LogEntryLevel parsedLevel = role == LEVEL
                 ? LogEntryLevel.ofAnyWord(value, value.lastIndexOf('_') + 1, value.length())
                 : mayBeLevel && !LogHeaderSearch.AMBIGUOUS.contains(value, 0, value.length())
                         ? LogEntryLevel.ofWord(value, 0, value.length())
                         : LogEntryLevel.UNKNOWN;
-        if (found != LogEntryLevel.UNKNOWN && rank > levelRank) {
-            level = found;
+        if (parsedLevel != LogEntryLevel.UNKNOWN && rank > levelRank) {
+            level = parsedLevel;
             levelRank = rank;
         }
     }
 
-    /** That of the last word before this index, in snake case or camel case; -1 if it has none. */
+    /** Returns the role of the last snake-case or camel-case word before this index; -1 if it has none. */
     private static int role(String key, int before) {
         int end = before;
         while (end > 0 && !CharScanner.isLetter(key.charAt(end - 1))) {

@@ -7,9 +7,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of one line of JSON or logfmt. It finds those that hold the message, the time and so on. Confined to one thread. */
+/**
+ * The fields of one JSON or logfmt line. Well-known field names identify the message, time, level, logger, thread and
+ * trace ids. Confined to one thread.
+ */
 final class StructuredLogFields {
-    /** The names of each role, the best one first. Serilog's {@code @mt} is a template already. */
+    /**
+     * The field names for each role, in order of preference. Serilog's {@code @mt} comes first because it is already a
+     * template.
+     */
     private enum Role {
         MESSAGE("@mt MessageTemplate message msg MESSAGE Message @message @m RenderedMessage short_message"
                 + " fields.message record.message textPayload body Body event log"),
@@ -38,21 +44,21 @@ final class StructuredLogFields {
 
     /** Docker puts a whole line of the program into this field. */
     private static final String WRAPPED = "log";
-    /** Docker splits a line after so many. */
+    /** The size at which Docker splits a long line. */
     private static final int SPLIT_BYTES = 16 << 10;
 
     private static final int ROLES = Role.values().length;
-    private static final Map<String, Known> KNOWN = known();
+    private static final Map<String, Known> WELL_KNOWN_FIELDS = known();
 
-    private final @Nullable Found[] found = new Found[ROLES];
-    private final LogEntryBuilder others = new LogEntryBuilder("");
+    private final @Nullable Found[] fieldsByRole = new Found[ROLES];
+    private final LogEntryBuilder otherFields = new LogEntryBuilder("");
     /** pino, Bunyan and Python call the logger "name". In other logs that is a field like any other. */
     private @Nullable String name;
 
-    /** The fields for which the entry has no room. A format can still name them. */
-    private @Nullable Map<String, String> excess;
+    /** The fields beyond the entry's field limit. A format can still refer to them. */
+    private @Nullable Map<String, String> overflowFields;
 
-    /** Log4j's JsonLayout has it beside the seconds. */
+    /** The nanosecond part that Log4j's JsonLayout writes in a separate field. */
     private int nanoOfSecond;
 
     private int chars;
@@ -71,33 +77,33 @@ final class StructuredLogFields {
         return known;
     }
 
-    /** @param mayBeMessage false for a value that is no text */
+    /** @param mayBeMessage false for a non-string value */
     @SuppressWarnings("EnumOrdinal") // An EnumMap for each line would be slower.
     void add(String key, String value, boolean mayBeMessage) {
         chars += value.length() + 1;
-        Known known = KNOWN.get(key);
+        Known known = WELL_KNOWN_FIELDS.get(key);
         if (known == null || (known.role == Role.MESSAGE && !mayBeMessage)) {
             if (key.equals("name")) {
                 name = value;
             } else if (key.equals("instant.nanoOfSecond") && isFraction(value)) {
                 nanoOfSecond = Integer.parseInt(value);
             } else {
-                if (others.fields().size() >= LogEntryBuilder.FIELDS_MAX) {
-                    excess = excess == null ? new HashMap<>() : excess;
-                    excess.put(key, value);
+                if (otherFields.fields().size() >= LogEntryBuilder.FIELDS_MAX) {
+                    overflowFields = overflowFields == null ? new HashMap<>() : overflowFields;
+                    overflowFields.put(key, value);
                 }
-                others.field(key, value);
+                otherFields.field(key, value);
             }
             return;
         }
-        Found before = found[known.role.ordinal()];
+        Found before = fieldsByRole[known.role.ordinal()];
         if (before != null && before.known.rank <= known.rank) {
-            others.field(key, value);
+            otherFields.field(key, value);
             return;
         }
-        found[known.role.ordinal()] = new Found(known, value);
+        fieldsByRole[known.role.ordinal()] = new Found(known, value);
         if (before != null) {
-            others.field(before.known.name, before.value);
+            otherFields.field(before.known.name, before.value);
         }
     }
 
@@ -116,26 +122,26 @@ final class StructuredLogFields {
         return message != null && message.known.name.equals(WRAPPED);
     }
 
-    @SuppressWarnings("EnumOrdinal") // See add.
+    @SuppressWarnings("EnumOrdinal") // an array is faster than an EnumMap
     private @Nullable Found message() {
-        return found[Role.MESSAGE.ordinal()];
+        return fieldsByRole[Role.MESSAGE.ordinal()];
     }
 
     /** The value of a field; null if the line lacks it. */
     @Nullable
     String get(String key) {
-        String value = others.fields().get(key);
+        String value = otherFields.fields().get(key);
         if (value != null) {
             return value;
         }
-        if (KNOWN.containsKey(key)) {
-            for (Found each : found) {
+        if (WELL_KNOWN_FIELDS.containsKey(key)) {
+            for (Found each : fieldsByRole) {
                 if (each != null && each.known.name.equals(key)) {
                     return each.value;
                 }
             }
         }
-        return key.equals("name") ? name : excess == null ? null : excess.get(key);
+        return key.equals("name") ? name : overflowFields == null ? null : overflowFields.get(key);
     }
 
     boolean hasAll(List<String> keys) {
@@ -185,7 +191,7 @@ final class StructuredLogFields {
             // rsyslog names the severity, which is the same for all of a program's standard output.
             entryBuilder.isLevelFromOutputStream |= lackedLevel && "info".equals(get("priority"));
         }
-        // Such fields can be a body that a message quotes.
+        // JSON without a time or level may be a payload quoted by the previous message.
         entryBuilder.hasNoHeader |= isLine
                 && entryBuilder.level == LogEntryLevel.UNKNOWN
                 && entryBuilder.timeNanos == outerNanos
@@ -194,11 +200,11 @@ final class StructuredLogFields {
     }
 
     private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
-        entryBuilder.takeFields(others);
+        entryBuilder.takeFields(otherFields);
         // Values such as "level=3 time=1772359200" in the message of another format are not about the entry.
         boolean isData = !entryBuilder.isUnparsedLine() && !(takesMessage && hasMessage());
         boolean namesLogger = false;
-        for (Found each : found) {
+        for (Found each : fieldsByRole) {
             if (each == null) {
                 continue;
             }
@@ -211,7 +217,7 @@ final class StructuredLogFields {
             } else if (key.equals("instant.epochSecond")) {
                 entryBuilder.timeNanos += nanoOfSecond;
             } else if (key.equals("@t")) {
-                // Serilog leaves this level out.
+                // Serilog omits the level for INFO.
                 entryBuilder.level = LogEntryLevel.INFO;
             } else if (each.known.role == Role.LEVEL) {
                 namesLogger = key.equals("levelname") || CharScanner.isDigit(each.value.charAt(0));
@@ -224,16 +230,16 @@ final class StructuredLogFields {
         }
     }
 
-    /** A character that is split is replaced, which changes the length a little. */
+    /** Whether Docker split this line. The length check has a tolerance, because a split character is replaced. */
     private static boolean isSplit(String line) {
         return line.length() >= SPLIT_BYTES / 4
                 && !line.endsWith("\n")
                 && Math.abs(line.getBytes(UTF_8).length - SPLIT_BYTES) <= 16;
     }
 
-    private String withClock(String date) {
+    private String withTimeOfDay(String date) {
         if (date.length() == "2026-03-01".length() && date.charAt(4) == '-') {
-            for (String each : others.fields().values()) {
+            for (String each : otherFields.fields().values()) {
                 if (CharScanner.at(each, 2) == ':'
                         && CharScanner.at(each, 5) == ':'
                         && CharScanner.at(each, 8) != ':') {
@@ -244,16 +250,16 @@ final class StructuredLogFields {
         return date;
     }
 
-    /** The date and the offset of a time of day can be fields of their own. */
+    /** Combines a time of day with separate date and offset fields, if present. */
     private String withDate(String clock) {
-        String date = others.field("date") + others.field("Date");
-        String offset = others.field("tz");
+        String date = otherFields.field("date") + otherFields.field("Date");
+        String offset = otherFields.field("tz");
         return date.isEmpty()
                 ? clock
                 : date + " " + clock + (offset.startsWith("+") || offset.startsWith("-") ? offset : "");
     }
 
-    /** False if the value does not suit its role. */
+    /** Applies a field to the builder. Returns false if the value is invalid for its role. */
     private boolean applyField(Found field, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         String value = field.value;
         switch (field.known.role) {
@@ -267,7 +273,7 @@ final class StructuredLogFields {
                 return takesMessage;
             }
             case TIME -> {
-                long nanos = times.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : withClock(value));
+                long nanos = times.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : withTimeOfDay(value));
                 entryBuilder.time(nanos, times.isExact());
                 return nanos != 0;
             }

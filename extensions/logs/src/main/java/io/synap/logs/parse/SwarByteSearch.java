@@ -16,21 +16,21 @@ public final class SwarByteSearch {
         return (long) LONGS.get(bytes, index);
     }
 
-    public static boolean has(long eight, int wanted) {
-        return hasBelow(eight ^ (ONES * wanted), 1);
+    public static boolean has(long word, int target) {
+        return hasBelow(word ^ (ONES * target), 1);
     }
 
     /** Steps over groups of eight bytes that have neither the character nor a zero, and returns the index after them. */
-    static int skipWithout(byte[] bytes, int from, int to, int wanted) {
+    static int skipWithout(byte[] bytes, int from, int to, int target) {
         int next = from;
-        while (next + Long.BYTES <= to && !has(at(bytes, next), wanted) && !has(at(bytes, next), 0)) {
+        while (next + Long.BYTES <= to && !has(at(bytes, next), target) && !has(at(bytes, next), 0)) {
             next += Long.BYTES;
         }
         return next;
     }
 
-    /** Only a byte below the limit gains its high bit by the subtraction. */
-    public static boolean hasBelow(long eight, int limit) {
-        return ((eight - ONES * limit) & ~eight & HIGH_BITS) != 0;
+    /** Whether any of the eight bytes is below the limit. Only such a byte gains its high bit in the subtraction. */
+    public static boolean hasBelow(long word, int limit) {
+        return ((word - ONES * limit) & ~word & HIGH_BITS) != 0;
     }
 }

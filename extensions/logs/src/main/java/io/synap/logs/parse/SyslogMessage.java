@@ -5,12 +5,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of RFC 3164 or RFC 5424, or a line that a syslog daemon has written to a file. A part that it lacks is empty.
- * Immutable.
+ * An RFC 3164 or RFC 5424 message, or a line that a syslog daemon wrote to a file. Missing parts are empty. Immutable.
  *
- * @param priority eight times the facility plus the severity; -1 if it has none
- * @param time as it is written
- * @param data the structured data; a name is the id of the element, a dot and the name of the parameter
+ * @param priority facility * 8 + severity; -1 if absent
+ * @param time the timestamp text
+ * @param data the structured data, keyed by {@code elementId.parameterName}
  */
 public record SyslogMessage(
         int priority,
@@ -34,7 +33,10 @@ public record SyslogMessage(
         return syslog != null ? syslog : ofFile(text, times, times.scan(text, 0), "");
     }
 
-    /** A message that starts with a priority or a version. Its time, if it has one, is the last that was scanned. */
+    /**
+     * Parses a message that starts with a priority or a version. The timestamp parser is left holding the message's
+     * time, if any.
+     */
     static @Nullable SyslogMessage ofProtocol(String text, TimestampParser times) {
         int close = CharScanner.at(text, 0) == '<' ? CharScanner.digitsEnd(text, 1) : 0;
         int priority = close > 1 && close <= 4 && CharScanner.at(text, close) == '>'
@@ -61,10 +63,10 @@ public record SyslogMessage(
     }
 
     /**
-     * A line with a time, a host and a tag.
+     * Parses a file line with a time, a host and a tag.
      *
-     * @param timeEnd the end of the time at its start, which is the last that was scanned; -1 if it has none
-     * @param knownHost a line of this host needs no tag
+     * @param timeEnd the end of the leading timestamp, which must be the last one scanned; -1 if there is none
+     * @param knownHost lines from this host need no tag
      */
     static @Nullable SyslogMessage ofFile(String text, TimestampParser times, int timeEnd, String knownHost) {
         if (timeEnd < 0 || CharScanner.at(text, timeEnd) != ' ' || !Character.isLetterOrDigit(text.charAt(0))) {
@@ -79,16 +81,16 @@ public record SyslogMessage(
         SyslogMessage syslog =
                 withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
         // Many programs write a time in UTC, and then a message such as "connection failed: reset".
-        boolean isOfDaemon = !isIso || (times.isExact() && text.charAt(timeEnd - 1) != 'Z');
-        return !syslog.processId.isEmpty() || (isOfDaemon && !syslog.app.isEmpty()) || host.equals(knownHost)
+        boolean hasDaemonTimestamp = !isIso || (times.isExact() && text.charAt(timeEnd - 1) != 'Z');
+        return !syslog.processId.isEmpty() || (hasDaemonTimestamp && !syslog.app.isEmpty()) || host.equals(knownHost)
                 ? syslog
                 : null;
     }
 
-    /** The start if no host stands there. */
+    /** Returns the end of the host name, or {@code start} if there is none. */
     private static int hostEnd(String text, int start) {
         int end = start;
-        while (isOfHost(CharScanner.at(text, end))) {
+        while (isHostChar(CharScanner.at(text, end))) {
             end++;
         }
         return end > start
@@ -99,7 +101,7 @@ public record SyslogMessage(
                 : start;
     }
 
-    private static boolean isOfHost(char each) {
+    private static boolean isHostChar(char each) {
         return CharScanner.isLetter(each) || (each >= '-' && each <= ':') || each == '_' || each == '@';
     }
 
@@ -189,7 +191,7 @@ public record SyslogMessage(
         return value.toString();
     }
 
-    /** The message can start with a byte order mark. */
+    /** Returns the message after the header, without a leading byte order mark. */
     private static String rest(String text, int headerEnd) {
         int start = CharScanner.at(text, headerEnd) == ' ' ? headerEnd + 1 : headerEnd;
         return text.substring(CharScanner.at(text, start) == '\uFEFF' ? start + 1 : start);

@@ -1,6 +1,6 @@
 package io.synap.logs.parse;
 
-/** Reads a time by a layout of strftime. Immutable, thread-safe. */
+/** Parses a timestamp with a strftime layout. Immutable, thread-safe. */
 final class TimeLayout {
     private static final String NUMBERS = "YmdHMSy";
     private static final String OTHERS = "bafpzs%";
@@ -27,22 +27,22 @@ final class TimeLayout {
 
     /** The parts of one time. */
     private static final class Parts {
-        /** In the order of {@link #NUMBERS}. */
+        /** The numeric fields, in the order of {@link #NUMBERS}. */
         final String[] numbers = {"", "", "", "0", "0", "0", ""};
 
         String fraction = "";
-        String half = "";
+        String amPm = "";
         String zone = "";
         String epoch = "";
 
-        /** In a form that {@link TimestampParser} reads in only one way. */
+        /** Formats the parts in a form that is unambiguous to {@link TimestampParser}. */
         String text() {
             String year = numbers[6].isEmpty() ? numbers[0] : (numbers[6].charAt(0) < '7' ? "20" : "19") + numbers[6];
             String date = numbers[1].isEmpty()
                     ? ""
                     : (year.isEmpty() ? "" : year + "-") + numbers[1] + "-" + numbers[2] + " ";
             return epoch.isEmpty()
-                    ? date + numbers[3] + ":" + numbers[4] + ":" + numbers[5] + fraction + half + zone
+                    ? date + numbers[3] + ":" + numbers[4] + ":" + numbers[5] + fraction + amPm + zone
                     : epoch + fraction;
         }
     }
@@ -84,14 +84,14 @@ final class TimeLayout {
         int at = from;
         for (int i = 0; i < layout.length() && at >= 0; i++) {
             char each = layout.charAt(i);
-            char found = CharScanner.at(line, at);
+            char actual = CharScanner.at(line, at);
             if (each == '%' && layout.charAt(++i) != '%') {
                 int end = directive(layout.charAt(i), line, at, parts);
                 at = end > at ? end : -1;
-            } else if (each == ' ' && (found == ' ' || found == TimestampParser.NARROW_BLANK)) {
+            } else if (each == ' ' && (actual == ' ' || actual == TimestampParser.NARROW_BLANK)) {
                 at = CharScanner.blanksEnd(line, at + 1);
             } else {
-                at = found == each && at < line.length() ? at + 1 : -1;
+                at = actual == each && at < line.length() ? at + 1 : -1;
             }
         }
         return at;
@@ -111,7 +111,7 @@ final class TimeLayout {
             case 'f' -> parts.fraction = "." + line.substring(at, end);
             case 's' -> parts.epoch = line.substring(at, end);
             case 'p' -> {
-                parts.half = " " + line.substring(at, end) + " ";
+                parts.amPm = " " + line.substring(at, end) + " ";
                 return end == at + 2 && (line.charAt(at + 1) | 0x20) == 'm' ? end : -1;
             }
             case 'z' -> {

@@ -9,7 +9,9 @@ import java.time.ZoneOffset;
 final class TimeZoneOffsets {
     static final int NONE = Integer.MIN_VALUE;
 
-    /** CST and IST each name several zones, so they have no offset. */
+    /**
+     * Zone abbreviations, grouped by their offset in {@link #HOURS}. CST and IST are ambiguous, so they have no offset.
+     */
     static final KeywordSet NAMES = new KeywordSet(
             "cst ist, z ut utc gmt wet, cet met mez bst west wat, cest mest mesz eet sast, eest msk eat trt idt, hkt"
                     + " sgt awst pht, jst kst, aest, aedt, nzst, nzdt, brt adt, edt, est cdt, mdt, mst pdt, pst akdt,"
@@ -22,7 +24,7 @@ final class TimeZoneOffsets {
 
     private TimeZoneOffsets() {}
 
-    /** @param group of {@link #NAMES} */
+    /** @param group a group index in {@link #NAMES} */
     static int ofName(int group) {
         return HOURS[group] == NONE ? NONE : HOURS[group] * 3600;
     }

@@ -7,8 +7,8 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 
 /**
- * Parses the timestamp formats of logs. A time is in nanoseconds since 1970, and 0 stands for none, also for one before
- * 1970 or after 2261. An instance has the parts of the time that it found last; it is confined to one thread.
+ * Parses log timestamps to epoch nanoseconds. The value 0 means no timestamp, or one before 1970 or after 2261. An
+ * instance holds the fields of the last timestamp scanned, and is confined to one thread.
  */
 public final class TimestampParser {
     /** The date format. */
@@ -36,21 +36,21 @@ public final class TimestampParser {
         WEEKDAY
     }
 
-    /** Java writes it before AM and PM. */
+    /** The narrow no-break space that Java writes before AM and PM. */
     static final char NARROW_BLANK = '\u202F';
 
-    private static final String[] GAPS = {"::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "};
+    private static final String[] DATE_TIME_SEPARATORS = {"::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "};
     private static final KeywordSet ORDINALS = new KeywordSet("st nd rd th");
     private static final int NONE = TimeZoneOffsets.NONE;
     private static final int WEEKDAYS = 12;
     private static final int DAY_SECONDS = 86_400;
     private static final int QUARTER_SECONDS = 900;
-    /** A time without a year can be so far ahead, because of a wrong zone or clock. */
+    /** How far in the future a timestamp without a year may be, allowing for a wrong zone or clock. */
     private static final int AHEAD_SECONDS = 2 * DAY_SECONDS;
 
     private String text = "";
     private int next;
-    /** The start and the result of the last scan, which many formats repeat; -1 if its parts are gone. */
+    /** The start of the cached last scan, which many formats repeat; -1 if the cache is invalid. */
     private int scannedFrom = -1;
 
     private int scannedEnd;
@@ -64,7 +64,7 @@ public final class TimestampParser {
     private int secondOfDay;
     private int nanos;
     private int offsetSeconds;
-    /** Whether the last date such as 13/01/2026 had its day first; that decides 01/02/2026. */
+    /** Whether the last unambiguous date, such as 13/01/2026, was day-first. This resolves dates such as 01/02/2026. */
     private boolean dayFirst;
 
     private ZoneId zone = ZoneOffset.UTC;
@@ -75,11 +75,11 @@ public final class TimestampParser {
     TimestampParser() {}
 
     /**
-     * Reads a text that is a time, a date, or a number of seconds, milliseconds, microseconds or nanoseconds since 1970.
+     * Parses a timestamp, a date, or epoch seconds, milliseconds, microseconds or nanoseconds.
      *
-     * @param zone of a time that has none
-     * @param nowMillis for a time without a year or a date
-     * @return nanoseconds since 1970; 0 if the text is no such time
+     * @param zone the zone for a timestamp without an offset
+     * @param nowMillis the reference time for a timestamp without a year or date
+     * @return epoch nanoseconds; 0 if the text cannot be parsed
      */
     public static long parse(String text, ZoneId zone, long nowMillis) {
         TimestampParser times = new TimestampParser();
@@ -87,14 +87,14 @@ public final class TimestampParser {
         return times.parse(text.strip());
     }
 
-    /** Sets what completes the next times. */
+    /** Sets the zone and reference time used to complete partial timestamps. */
     void at(ZoneId newZone, long nowMillis) {
         cachedQuarter = newZone.equals(zone) ? cachedQuarter : NONE;
         zone = newZone;
         nowSeconds = nowMillis / 1000;
     }
 
-    /** Lets go of the last line. */
+    /** Drops the reference to the last line. */
     void clear() {
         start("", 0);
     }
@@ -117,7 +117,7 @@ public final class TimestampParser {
             return nanos();
         }
         start(value, 0);
-        return date() && next == value.length() && year != NONE && isValidDate() ? nanos() : 0;
+        return readDate() && next == value.length() && year != NONE && isValidDate() ? nanos() : 0;
     }
 
     /** The end of the time that starts at this index; -1 if none does. It has hours and minutes at least. */
@@ -138,28 +138,28 @@ public final class TimestampParser {
 
     private int read(String line, int from) {
         start(line, from);
-        boolean hasDate = date();
+        boolean hasDate = readDate();
         if (!hasDate) {
             start(line, from);
         }
-        if ((hasDate && !(isValidDate() && gap())) || !clock()) {
+        if ((hasDate && !(isValidDate() && skipDateTimeSeparator())) || !readTimeOfDay()) {
             return -1;
         }
-        zone();
+        readZone();
         int end = next;
         if (year == NONE && (shape == Shape.WEEKDAY || shape == Shape.MONTH_FIRST)) {
-            boolean isYear = skip(' ') && digits() == 4 && number >= 1970;
+            boolean isYear = skip(' ') && readDigits() == 4 && number >= 1970;
             if (isYear
                     && (shape == Shape.WEEKDAY
                             || (peek() != ':' && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS_PER_SECOND)))) {
                 year = number;
-                zone();
+                readZone();
             }
             next = year == NONE ? end : next;
         } else if (!hasDate
                 && !(skip(' ')
                         && CharScanner.digitsEnd(text, next) <= next + 4
-                        && date()
+                        && readDate()
                         && year != NONE
                         && shape != Shape.SHORT_YEAR
                         && isValidDate()
@@ -175,8 +175,8 @@ public final class TimestampParser {
         return dayFirst;
     }
 
-    void setDayFirst(boolean known) {
-        dayFirst = known;
+    void setDayFirst(boolean isDayFirst) {
+        dayFirst = isDayFirst;
     }
 
     Shape shape() {
@@ -188,7 +188,10 @@ public final class TimestampParser {
         return year != NONE && offsetSeconds != NONE;
     }
 
-    /** The time that was found last. Without a year or a date it is the latest one that is not far ahead. */
+    /**
+     * Returns the last scanned timestamp. A missing year or date resolves to the latest one that is not far in the
+     * future.
+     */
     long nanos() {
         long seconds;
         if (shape == Shape.NO_DATE) {
@@ -242,16 +245,16 @@ public final class TimestampParser {
                 && day <= Month.of(month).length(year == NONE || Year.isLeap(year));
     }
 
-    private boolean date() {
+    private boolean readDate() {
         if (CharScanner.isDigit(peek())) {
             return dateFromDigits();
         }
-        int name = name();
+        int name = readMonthOrWeekday();
         if (name != WEEKDAYS) {
             return name >= 0 && dateAfterMonth(name + 1);
         }
         skip(',');
-        boolean found = skip(' ') && (CharScanner.isDigit(peek()) ? dateFromDigits() : dateAfterMonth(name() + 1));
+        boolean found = skip(' ') && (CharScanner.isDigit(peek()) ? dateFromDigits() : dateAfterMonth(readMonthOrWeekday() + 1));
         shape = Shape.WEEKDAY;
         return found;
     }
@@ -264,18 +267,18 @@ public final class TimestampParser {
             return false;
         }
         skip(' ');
-        int count = digits();
+        int count = readDigits();
         day = number;
         next += ORDINALS.contains(text, next, CharScanner.lettersEnd(text, next)) ? 2 : 0;
         int end = next;
         skip(',');
-        year = (skip(' ') || skip('-') || skip('/')) && digits() == 4 ? number : NONE;
+        year = (skip(' ') || skip('-') || skip('/')) && readDigits() == 4 ? number : NONE;
         next = year == NONE ? end : next;
         return count == 1 || count == 2;
     }
 
     private boolean dateFromDigits() {
-        int count = digits();
+        int count = readDigits();
         int first = number;
         char mark = peek();
         if (count == 14 && first / 10_000_000 == 20) {
@@ -295,10 +298,10 @@ public final class TimestampParser {
         }
         next++;
         boolean isNamed = !CharScanner.isDigit(peek());
-        int second = isNamed ? name() + 1 : mark != ' ' && digits() <= 2 ? number : 0;
+        int second = isNamed ? readMonthOrWeekday() + 1 : mark != ' ' && readDigits() <= 2 ? number : 0;
         int end = next;
         next += count == 4 && text.startsWith("  ", next) ? 1 : 0;
-        int lastCount = skip(mark) ? digits() : 0;
+        int lastCount = skip(mark) ? readDigits() : 0;
         if (count == 4) {
             shape = mark == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
             return lastCount > 0 && lastCount <= 2 && set(first, second, number);
@@ -323,15 +326,15 @@ public final class TimestampParser {
 
     /** 03/01/26 is in 2026 if that is the present year, and else in 2003. */
     private boolean isShortYearLast(int first) {
-        int present = LocalDate.ofEpochDay(nowSeconds / DAY_SECONDS).getYear() % 100;
-        return first != present && (number == present || first > present);
+        int currentYear = LocalDate.ofEpochDay(nowSeconds / DAY_SECONDS).getYear() % 100;
+        return first != currentYear && (number == currentYear || first > currentYear);
     }
 
     private boolean setYearLast(int first, int second, int last, char mark) {
         if (first > 12 || second > 12) {
             dayFirst = first > 12;
         } else if (first > 0 && second > 0 && first != second) {
-            // A live log tells the order by the day on which it arrives.
+            // For a live log, prefer the day and month order that yields today's date.
             long today = nowSeconds / DAY_SECONDS;
             dayFirst = Math.abs(LocalDate.of(last, second, first).toEpochDay() - today) <= 1
                     || (Math.abs(LocalDate.of(last, first, second).toEpochDay() - today) > 1
@@ -351,13 +354,13 @@ public final class TimestampParser {
         return true;
     }
 
-    /** Skips what stands between the date and the hour. */
-    private boolean gap() {
+    /** Skips the separator between the date and the hour. */
+    private boolean skipDateTimeSeparator() {
         if (CharScanner.isDigit(CharScanner.at(text, next + 1))) {
             return CharScanner.isDigit(peek())
                     || (year == NONE ? " T:-_" : " T:-_\t,;|/.@").indexOf(text.charAt(next++)) >= 0;
         }
-        for (String each : GAPS) {
+        for (String each : DATE_TIME_SEPARATORS) {
             if (text.startsWith(each, next)) {
                 next += each.length();
                 return true;
@@ -366,8 +369,8 @@ public final class TimestampParser {
         return false;
     }
 
-    private boolean clock() {
-        int count = digits();
+    private boolean readTimeOfDay() {
+        int count = readDigits();
         int hour = number;
         int minute;
         int second = 0;
@@ -383,36 +386,36 @@ public final class TimestampParser {
         } else {
             return false;
         }
-        fraction();
-        int half = next + (peek() == ' ' || peek() == NARROW_BLANK ? 1 : 0);
-        boolean isAfternoon = (CharScanner.at(text, half) | 0x20) == 'p';
-        if ((isAfternoon || (CharScanner.at(text, half) | 0x20) == 'a')
-                && (CharScanner.at(text, half + 1) | 0x20) == 'm'
-                && "0123456789-".indexOf(CharScanner.at(text, half + 2)) < 0
+        readFraction();
+        int amPmStart = next + (peek() == ' ' || peek() == NARROW_BLANK ? 1 : 0);
+        boolean isAfternoon = (CharScanner.at(text, amPmStart) | 0x20) == 'p';
+        if ((isAfternoon || (CharScanner.at(text, amPmStart) | 0x20) == 'a')
+                && (CharScanner.at(text, amPmStart + 1) | 0x20) == 'm'
+                && "0123456789-".indexOf(CharScanner.at(text, amPmStart + 2)) < 0
                 && hour <= 12
-                && CharScanner.lettersEnd(text, half) == half + 2) {
+                && CharScanner.lettersEnd(text, amPmStart) == amPmStart + 2) {
             hour = hour % 12 + (isAfternoon ? 12 : 0);
-            next = half + 2;
+            next = amPmStart + 2;
         }
         secondOfDay = hour * 3600 + minute * 60 + second;
         return hour < 24 && minute >= 0 && minute < 60 && second >= 0 && second <= 60;
     }
 
-    private void fraction() {
+    private void readFraction() {
         char mark = peek();
         if ((mark == '.' || mark == ',' || (mark == ':' && shape != Shape.NO_DATE))
                 && CharScanner.isDigit(CharScanner.at(text, next + 1))) {
             next++;
-            int count = digits();
+            int count = readDigits();
             nanos = number;
-            // After a colon stands a number of milliseconds, which is not always padded.
+            // A colon is followed by milliseconds, which are not always zero-padded.
             for (int i = mark == ':' ? Math.max(3, count) : count; i < 9; i++) {
                 nanos *= 10;
             }
         }
     }
 
-    private void zone() {
+    private void readZone() {
         int end = next;
         boolean isApart = skip(' ');
         int start = next;
@@ -420,7 +423,7 @@ public final class TimestampParser {
             next = CharScanner.lettersEnd(text, start);
             int name = CharScanner.isUpper(text.charAt(next - 1)) ? TimeZoneOffsets.NAMES.group(text, start, next) : -1;
             if (name < 0 || (isApart && next - start == 1) || CharScanner.isDigit(peek())) {
-                next = region(start) ? next : end;
+                next = readRegion(start) ? next : end;
                 return;
             }
             offsetSeconds = TimeZoneOffsets.ofName(name);
@@ -428,7 +431,7 @@ public final class TimestampParser {
         }
         boolean isShortAllowed = !isApart || next > start;
         int sign = skip('+') ? 1 : skip('-') ? -1 : 0;
-        int count = sign == 0 ? 0 : digits();
+        int count = sign == 0 ? 0 : readDigits();
         // Db2 writes the offset in minutes.
         int hours = count == 4 ? number / 100 : count == 3 ? number / 60 : number;
         int minutes = count == 4 ? number % 100 : count == 3 ? number % 60 : count == 2 && skip(':') ? twoDigits() : 0;
@@ -446,7 +449,7 @@ public final class TimestampParser {
         next = end;
     }
 
-    private boolean region(int start) {
+    private boolean readRegion(int start) {
         next = peek() == '/' && year != NONE && isValidDate() ? TimeZoneOffsets.regionEnd(text, start) : start;
         if (next > start) {
             long local = LocalDate.of(year, month, day).toEpochDay() * DAY_SECONDS + secondOfDay;
@@ -456,7 +459,7 @@ public final class TimestampParser {
     }
 
     /** The index of the month, {@link #WEEKDAYS}, or -1. */
-    private int name() {
+    private int readMonthOrWeekday() {
         int start = next;
         next = CharScanner.lettersEnd(text, start);
         return KeywordSet.DATES.group(text, start, next);
@@ -464,12 +467,12 @@ public final class TimestampParser {
 
     /** The value of one or two digits; -1 for any other count. */
     private int twoDigits() {
-        int count = digits();
+        int count = readDigits();
         return count == 1 || count == 2 ? number : -1;
     }
 
     /** Reads digits and returns their count; {@link #number} is the value of the first nine. */
-    private int digits() {
+    private int readDigits() {
         int start = next;
         int end = start;
         int value = 0;

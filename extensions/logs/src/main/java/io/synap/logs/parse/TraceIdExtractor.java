@@ -8,12 +8,12 @@ final class TraceIdExtractor {
     private static final int SPAN_CHARS = 16;
     private static final int ID_CHARS_MIN = 8;
     private static final int SEARCHED_CHARS_MAX = 4_096;
-    /** So many can stand between a name and its value, as in JSON that is quoted. */
+    /** The most punctuation characters between a key and its value, enough for escaped JSON. */
     private static final int MARKS_MAX = 6;
 
     private TraceIdExtractor() {}
 
-    /** In lower case; empty for the zeros that stand for none. */
+    /** Normalizes an id to lower case. An all-zero id becomes empty. */
     static String id(String value) {
         for (int i = 0; i < value.length(); i++) {
             if (value.charAt(i) != '0') {
@@ -56,7 +56,7 @@ final class TraceIdExtractor {
         }
     }
 
-    /** Whether the two ids stand here, with a dash or a comma between them. */
+    /** Reads a trace id and a span id separated by a dash or comma, and returns whether they are present. */
     static boolean readPair(String line, int start, LogEntryBuilder entryBuilder) {
         int end = CharScanner.hexEnd(line, start);
         char mark = CharScanner.at(line, end);

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /** This process's metrics of AI provider calls. No label names a model: projects can choose any. Thread-safe. */
 public final class AiCounters implements ExtensionMetrics {
-    /** Those of one provider. */
+    /** The metrics of one provider. */
     public static final class Calls {
         public final Map<String, LongAdder> byStatus = new ConcurrentHashMap<>();
         public final LongAdder inputTokens = new LongAdder();
@@ -37,7 +37,7 @@ public final class AiCounters implements ExtensionMetrics {
     public final LongAdder cacheMisses = new LongAdder();
     public volatile LongSupplier cacheEntries = () -> 0;
 
-    /** Gets the provider and the milliseconds of each call. */
+    /** Records each call's provider and latency in milliseconds. */
     public volatile ObjLongConsumer<String> durations = (_, _) -> {};
 
     public Calls of(String provider) {
@@ -48,7 +48,7 @@ public final class AiCounters implements ExtensionMetrics {
     public void declare(Timers timers) {
         durations = timers.create(
                 "ai_request_duration_seconds",
-                "Time from a request to an AI provider to the end of its answer.",
+                "Time from a request to an AI provider to the end of its response.",
                 "provider",
                 providers.keySet());
     }
@@ -57,7 +57,7 @@ public final class AiCounters implements ExtensionMetrics {
     public void collect(MetricScrapeSink sink) {
         sink.counter(
                 "ai_requests_total",
-                "Attempts to call an AI provider, by how they have ended.",
+                "Attempts to call an AI provider, by outcome.",
                 points -> providers.forEach((name, calls) -> {
                     points.add(0, "provider", name, "status", "ok");
                     calls.byStatus.forEach((status, count) -> points.add(count, "provider", name, "status", status));
@@ -71,21 +71,21 @@ public final class AiCounters implements ExtensionMetrics {
                 }));
         sink.counter(
                 "ai_cost_total",
-                "Cost of those tokens, by the prices in the settings.",
+                "Token cost at the configured prices.",
                 points -> providers.forEach((name, calls) -> points.add(calls.cost, "provider", name)));
         sink.gauge(
                 "ai_circuit_breaker_state",
-                "1 for the state of a provider's breaker.",
+                "1 for the current state of a provider's circuit breaker.",
                 points -> providers.forEach((name, calls) -> {
                     String currentState = calls.breakerState.get();
                     for (String state : List.of("closed", "open", "half_open")) {
                         points.add(state.equals(currentState) ? 1 : 0, "provider", name, "state", state);
                     }
                 }));
-        sink.counter("ai_cache_requests_total", "Questions, by whether a provider had to be asked.", points -> {
+        sink.counter("ai_cache_requests_total", "AI response cache lookups, by hit or miss.", points -> {
             points.add(cacheHits, "result", "hit");
             points.add(cacheMisses, "result", "miss");
         });
-        sink.gauge("ai_cache_entries", "Answers in the cache.", cacheEntries.getAsLong());
+        sink.gauge("ai_cache_entries", "Cached AI responses.", cacheEntries.getAsLong());
     }
 }

@@ -18,7 +18,7 @@ import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.xxhash.XXHashFactory;
 
-/** The data of an event with many lines or records: one JSON value a line, in an LZ4 frame. Stateless. */
+/** The event payload format for lines and records: JSON Lines in an LZ4 frame. Stateless. */
 final class CompressedJsonLines {
     interface Reader<T> {
         /** The parser is at the first token of the value. */
@@ -51,7 +51,7 @@ final class CompressedJsonLines {
         return bytes.toByteArray();
     }
 
-    /** @throws UncheckedIOException if the data is something else */
+    /** @throws UncheckedIOException if the data is not in this format */
     static <T> List<T> read(byte[] data, Reader<T> reader) {
         List<T> values = new ArrayList<>();
         try (JsonParser json = SnakeCaseJson.MAPPER.createParser(

@@ -4,22 +4,22 @@ import java.util.Locale;
 
 /** A line's ingest error type. Each source counts them, and so do the metrics. */
 public enum IngestProblem {
-    /** The line or its attributes were too long, and the rest is lost. */
+    /** The line or its attributes exceeded a limit and were truncated. */
     CUT,
-    /** The protocol could not read it, and has told the sender if it can. */
+    /** The line was malformed. The sender is notified if the protocol allows it. */
     REJECTED,
-    /** It was lost because it came too fast from a sender that cannot be slowed down. */
+    /** The line was dropped because its sender was too fast and does not support backpressure. */
     DROPPED,
-    /** No format fits. It is kept whole. */
+    /** No format matched. The line is stored intact. */
     UNPARSED,
-    /** Its time is far from the time when it was received. It is kept with that time. */
+    /** The timestamp is far from the receive time. The line is stored with that timestamp. */
     WRONG_TIME,
-    /** Parsing or mining has failed. It is kept whole, without a pattern. */
+    /** Parsing or mining failed. The line is stored intact, without a pattern. */
     FAILED;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
-    /** As it is stored and shown. */
+    /** The lower-case name used in storage and output. */
     public String text() {
         return text;
     }

@@ -14,7 +14,7 @@ import java.util.Map;
  * a generator that looks at each character. Confined to one thread.
  */
 final class JsonLineWriter {
-    /** Jackson refuses very long names when it reads, and keeps thousands of names on the heap. */
+    /** The member name limit. Jackson rejects very long names on read, and caches thousands of names on the heap. */
     private static final int NAME_CHARS_MAX = 256;
 
     private static final int FLUSH_BYTES = 16 << 10;

@@ -24,9 +24,9 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     public final LongAdder processed = new LongAdder();
 
     public final LongAdder evictedPatterns = new LongAdder();
-    /** Requests for analyses, by how they have ended. */
+    /** Analysis requests, by outcome. */
     public final Map<String, LongAdder> analyses = new ConcurrentHashMap<>();
-    /** Those that wait or run. */
+    /** Analyses that are queued or running. */
     public final AtomicLong pendingAnalyses = new AtomicLong();
 
     public final LongAdder checkpoints = new LongAdder();
@@ -37,18 +37,21 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     /** The heap of the projects that the worker has loaded. */
     public final AtomicLong memoryBytes = new AtomicLong();
 
-    /** The heap of the jobs that the server executes, and that of requests. */
+    /** The heap used by running jobs. */
     public final AtomicLong jobHeapBytes = new AtomicLong();
 
     public final AtomicLong requestHeapBytes = new AtomicLong();
 
-    /** Of the server's budget for stored data; 0 in a separate worker. */
+    /**
+     * The usage of the server's storage budget, followed by its limit and eviction count. All are 0 in a standalone
+     * worker.
+     */
     public volatile LongSupplier storedBytes = () -> 0;
 
     public volatile LongSupplier storedBytesMax = () -> 0;
     public volatile LongSupplier evictions = () -> 0;
 
-    /** Of the {@link LogHistoryQuota}; they are measured every few seconds. */
+    /** The usage of the {@link LogHistoryQuota}, sampled every few seconds. */
     public final AtomicLong historyBytes = new AtomicLong();
 
     public final AtomicLong historyBytesMax = new AtomicLong();
@@ -62,7 +65,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     /** The age of the oldest input that is not committed. */
     public final AtomicLong backlogAgeMillis = new AtomicLong();
 
-    /** Sources that listen or read, and those that cannot. */
+    /** The number of sources that are listening or reading. */
     public final AtomicLong runningSources = new AtomicLong();
 
     public final AtomicLong failingSources = new AtomicLong();
@@ -78,7 +81,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     /** Events of all projects that are not indexed; they are counted every few seconds. */
     public final AtomicLong indexBehindBatches = new AtomicLong();
 
-    /** For how long the index has not reached the last record of a project. */
+    /** The longest time that any project has continuously had unindexed records. */
     public final AtomicLong indexBehindSeconds = new AtomicLong();
     /** 1 while the index cannot write. */
     public final AtomicLong indexPaused = new AtomicLong();
@@ -116,7 +119,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     @Override
     public void collect(MetricScrapeSink sink) {
         sink.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
-            // So that the metric exists before the first line.
+            // Emit a zero, so that the metric exists before the first line.
             points.add(0, "protocol", "http");
             received.forEach((protocol, lines) -> points.add(lines, "protocol", protocol));
         });
@@ -129,20 +132,20 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
                 points.add(analyses.getOrDefault(outcome, new LongAdder()), "outcome", outcome);
             }
         });
-        sink.gauge("logs_pending_analyses", "Analyses that wait or run.", pendingAnalyses);
+        sink.gauge("logs_pending_analyses", "Queued or running analyses.", pendingAnalyses);
         sink.counter("logs_throttled_total", "How often a sender was refused or waited for a full backlog.", throttled);
         sink.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
         sink.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
-        sink.counter("logs_checkpoints_total", "How often the worker has stored its results.", checkpoints);
+        sink.counter("logs_checkpoints_total", "Checkpoints written by the worker.", checkpoints);
         sink.counter(
                 "logs_worker_errors_total",
-                "How often the worker loaded a project again after an error.",
+                "Project reloads after a worker error.",
                 workerErrors);
         sink.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
         sink.counter("logs_index_rebuilds_total", "How often the search index was lost or damaged.", indexRebuilds);
         sink.gauge("logs_index_bytes", "Size of the search index.", indexBytes);
         sink.gauge("logs_index_behind_batches", "Batches of records that are not indexed.", indexBehindBatches);
-        sink.gauge("logs_index_behind_seconds", "For how long the search index is behind.", indexBehindSeconds);
+        sink.gauge("logs_index_behind_seconds", "Search index lag.", indexBehindSeconds);
         sink.gauge("logs_index_paused", "1 while the search index cannot write.", indexPaused);
         sink.gauge("logs_worker_memory_bytes", "Heap of the projects that the worker has loaded.", memoryBytes);
         sink.gauge("logs_worker_projects", "Projects that the worker has loaded.", loadedProjects);
@@ -162,7 +165,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
                 evictions.getAsLong());
         collectHistory(sink);
         ai.collect(sink);
-        sink.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
+        sink.gauge("logs_sources", "Log sources, by state (running or failing).", points -> {
             points.add(runningSources, "state", "running");
             points.add(failingSources, "state", "failing");
         });

@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The settings of log analysis; the server's section {@code logs} explains them. Immutable.
+ * The log analysis settings, documented in the server's {@code logs} section. Immutable.
  *
- * @param workerThreads 0 if only separate workers consume
- * @param memoryBytesMax heap for the patterns of all projects that a worker has loaded
- * @param heapBytesMax heap for patterns, running jobs and requests together
- * @param retention of a project that names none
- * @param backlogBytesMax compressed input of a project above which senders must wait
- * @param requestBytesMax of a request with lines, after it is decompressed
- * @param uploadBytesMax of a file, after it is decompressed
- * @param scanCommand a program that gets each uploaded file on its standard input; empty for none
- * @param scanIcap the URL of an ICAP service that checks each uploaded file; empty for none
- * @param listenHost where sources listen
- * @param allowedPorts on which sources may listen, such as {@code 5140-5149}
- * @param allowedFolders below which files may be followed
+ * @param workerThreads 0 if only standalone workers consume
+ * @param memoryBytesMax the heap limit for the patterns of all projects that a worker has loaded
+ * @param heapBytesMax the combined heap limit for patterns, running jobs and requests
+ * @param retention the default project retention
+ * @param backlogBytesMax a project's compressed input size above which senders must wait
+ * @param requestBytesMax the decompressed size limit of an ingest request
+ * @param uploadBytesMax the decompressed size limit of an uploaded file
+ * @param scanCommand a scanner that receives each uploaded file on stdin; empty for none
+ * @param scanIcap the URL of an ICAP service that scans each uploaded file; empty for none
+ * @param listenHost the bind address of sources
+ * @param allowedPorts the ports that sources may listen on, such as {@code 5140-5149}
+ * @param allowedFolders the directories whose files may be tailed
  * @param commands the programs that sources may run, by name
- * @param allowedHosts that sources may poll
- * @param requestRetentionBytes of the request records of a project without history
+ * @param allowedHosts the hosts that sources may poll
+ * @param requestRetentionBytes the size limit for the request records of a project without history
  */
 public record LogAnalysisSettings(
         int workerThreads,

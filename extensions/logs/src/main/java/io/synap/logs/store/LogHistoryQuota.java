@@ -26,10 +26,13 @@ public final class LogHistoryQuota implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogHistoryQuota.class);
     private static final Duration PERIOD = Duration.ofSeconds(5);
 
-    /** The time of a project's eviction is stored and logged at most so often. */
+    /** The minimum interval between storing and logging a project's eviction time. */
     private static final Duration NOTICE_PERIOD = Duration.ofHours(1);
 
-    /** The search index takes up to twice as much again. */
+    /**
+     * The default quota is the disk size divided by this number. The search index takes up to twice the quota in
+     * addition.
+     */
     private static final int DISK_DIVISOR = 10;
 
     private record Room(String name, String project, long bytes) {}
@@ -42,7 +45,7 @@ public final class LogHistoryQuota implements AutoCloseable {
         this.store = store;
     }
 
-    /** Enforces it regularly, if the server has a disk. */
+    /** Starts periodic enforcement if the server has a disk. */
     public void start() {
         if (store.history().diskBytes() > 0) {
             var _ = timer.scheduleWithFixedDelay(this::tryEnforce, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
@@ -56,12 +59,12 @@ public final class LogHistoryQuota implements AutoCloseable {
             if (!timer.isShutdown()) {
                 LOG.atWarn()
                         .setCause(e instanceof SynapClientException ? null : e)
-                        .log("logs.history_bytes_max is not enforced until this ends: {}", e.getMessage());
+                        .log("logs.history_bytes_max is not enforced until this error clears: {}", e.getMessage());
             }
         }
     }
 
-    /** Trims the rooms that exceed their max-min fair share. It waits for the server. */
+    /** Trims the rooms that exceed their max-min fair share. Blocks on the server. */
     public void enforce() {
         long remainingBytes = store.settings().history().bytesMax().orElse(store.history().diskBytes() / DISK_DIVISOR);
         List<Room> rooms = roomsBySize();
@@ -69,17 +72,20 @@ public final class LogHistoryQuota implements AutoCloseable {
         long used = 0;
         for (int i = 0; i < rooms.size(); i++) {
             Room room = rooms.get(i);
-            long kept = Math.min(room.bytes(), remainingBytes / (rooms.size() - i));
-            if (kept < room.bytes()) {
-                var _ = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> evict(room, kept));
+            long retainedBytes = Math.min(room.bytes(), remainingBytes / (rooms.size() - i));
+            if (retainedBytes < room.bytes()) {
+                var _ = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> evict(room, retainedBytes));
             }
-            remainingBytes -= kept;
-            used += kept;
+            remainingBytes -= retainedBytes;
+            used += retainedBytes;
         }
         store.counters().historyBytes.set(used);
     }
 
-    /** A project that is deleted softly still has its rooms. */
+    /**
+     * Returns the rooms of all projects with history, smallest first. Soft-deleted projects are included, because their
+     * rooms still exist.
+     */
     private List<Room> roomsBySize() {
         Set<String> projects = store.metadata().list(ProjectMetadataStore.PROJECTS).stream()
                 .filter(LogProjectDefinition::hasHistory)
@@ -101,8 +107,8 @@ public final class LogHistoryQuota implements AutoCloseable {
         return rooms;
     }
 
-    private void evict(Room room, long keptBytes) {
-        if (new RoomHandle(store.client(), room.name()).trim(new Trim.KeepBytes(keptBytes)) == 0) {
+    private void evict(Room room, long retainedBytes) {
+        if (new RoomHandle(store.client(), room.name()).trim(new Trim.KeepBytes(retainedBytes)) == 0) {
             return;
         }
         store.counters().historyEvictions.increment();

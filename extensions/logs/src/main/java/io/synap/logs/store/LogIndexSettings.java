@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The settings of the search index. Immutable.
+ * The search index settings. Immutable.
  *
- * @param folder empty for a temporary one
- * @param freeBytesMin indexing pauses while the disk has less free space
- * @param searchTimeMax after which a search answers with what it has found
- * @param partitionRecordsMax after so many records a day continues in another Lucene index
+ * @param folder the index directory; empty for a temporary one
+ * @param freeBytesMin the free disk space below which indexing pauses
+ * @param searchTimeMax the timeout after which a search returns partial results
+ * @param partitionRecordsMax the record count at which a day rolls over to another Lucene index
  */
 public record LogIndexSettings(
         Optional<Path> folder, long freeBytesMin, Duration searchTimeMax, int partitionRecordsMax) {

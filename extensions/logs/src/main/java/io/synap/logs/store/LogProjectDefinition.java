@@ -1,14 +1,14 @@
 package io.synap.logs.store;
 
 /**
- * A project: logs that are mined together, and that one grant covers. Immutable.
+ * A project: a set of logs that are mined together and covered by one grant. Immutable.
  *
- * @param timeZone of times in its logs that have none
+ * @param timeZone the zone for log timestamps without an offset
  * @param retentionMillis how long records are kept; 0 for no limit
  * @param retentionBytes how many compressed bytes of records are kept; 0 for no limit
- * @param deletedMillis when it was deleted softly; 0 if it was not
- * @param memoryBytes how many bytes of records stay in memory, with the older ones on disk; 0 if all stay in memory
- * @param evictedMillis about when the {@link LogHistoryQuota} last removed records before their retention; 0 if it never has
+ * @param deletedMillis when the project was soft-deleted; 0 otherwise
+ * @param memoryBytes how many bytes of records stay in memory, with older ones on disk; 0 if all stay in memory
+ * @param evictedMillis approximately when the {@link LogHistoryQuota} last evicted records early; 0 if never
  */
 public record LogProjectDefinition(
         String id,
@@ -23,7 +23,9 @@ public record LogProjectDefinition(
         long memoryBytes,
         long evictedMillis) {
 
-    /** Whether old records and requests are on disk. The server then has feature level 7, so they are written in columns. */
+    /**
+     * Whether old records and requests move to disk. This implies feature level 7, so they use the columnar encoding.
+     */
     public boolean hasHistory() {
         return memoryBytes > 0;
     }

@@ -31,11 +31,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The three rooms of a project. Its methods wait for the server. Immutable, thread-safe.
+ * Access to a project's rooms, of which three form the ingest pipeline. Methods block on the server. Immutable,
+ * thread-safe.
  *
- * <p>The <em>input</em> has {@link RawLineBatch}es and {@link MiningControlMessage} events until they are committed. The <em>records</em> have
- * the {@link LogRecord}s of each batch, with the stream id of that batch. The <em>state</em> is compacted, and has the
- * patterns, the {@link LogSourceProgress}s and, as its last event, the {@link MiningCheckpoint}.
+ * <p>The <em>input</em> room holds {@link RawLineBatch} and {@link MiningControlMessage} events until they are
+ * committed. The <em>records</em> room holds each batch's {@link LogRecord}s under that batch's stream id. The
+ * compacted <em>state</em> room holds the patterns, each source's {@link LogSourceProgress} and, as its last event, the
+ * {@link MiningCheckpoint}.
  */
 public record LogProjectRooms(SynapClient client, String project) {
 
@@ -43,7 +45,7 @@ public record LogProjectRooms(SynapClient client, String project) {
     public static final String RECORDS = ReservedNames.PREFIX + "records:";
     public static final String REQUESTS = ReservedNames.PREFIX + "requests:";
 
-    /** One room for the entries of all projects. */
+    /** The room shared by the knowledge base entries of all projects. */
     public static final String KNOWLEDGE = ReservedNames.PREFIX + "knowledge";
 
     /** Workers receive the id of a project on this channel when its input has grown. */
@@ -67,22 +69,22 @@ public record LogProjectRooms(SynapClient client, String project) {
         return table("state");
     }
 
-    /** A further room, of a project that has rules or corrections for the classes of its patterns. */
+    /** The table of pattern classification rules and corrections. It exists only if the project has any. */
     public CompactedTable classes() {
         return table("classes");
     }
 
-    /** It exists from the first snapshot of a request on. */
+    /** The room of request snapshots, created with the first snapshot. */
     public RoomHandle snapshots() {
         return room(ReservedNames.PREFIX + "snapshots:" + project);
     }
 
-    /** It exists from the first ticket on. */
+    /** The ticket table, created with the first ticket. */
     public CompactedTable tickets() {
         return table("tickets");
     }
 
-    /** It exists from the first analysis on, as does {@link #results}. */
+    /** The analysis table. It and {@link #results} are created with the first analysis. */
     public CompactedTable analyses() {
         return table("analyses");
     }
@@ -101,32 +103,39 @@ public record LogProjectRooms(SynapClient client, String project) {
         return new RoomHandle(client, name);
     }
 
-    /** @param level {@code open}, {@code minute}, {@code hour} or {@code day}; each room exists from its first window on */
+    /**
+     * Returns the name of a window room, which is created with its first window.
+     *
+     * @param level {@code open}, {@code minute}, {@code hour} or {@code day}
+     */
     public static String windows(String level, String project) {
         return ReservedNames.PREFIX + level + "-windows:" + project;
     }
 
-    /** Creates those of the three rooms that are missing. Records then have no retention. */
+    /**
+     * Creates the input, records and state rooms if they are missing. A records room created here has no retention
+     * limit.
+     */
     public void create() {
         state().create();
         records().getOrCreate(RoomSettings.unchanged());
         if (input().getOrCreate(RoomSettings.unchanged())) {
-            // The rooms start at a stream id of this moment, so they refuse a worker of an earlier project with this
-            // id. The trim removes what such a worker has written since they were created.
+            // Start the rooms at a current stream id, which fences off workers of an earlier project with the same id.
+            // The trim removes anything such a worker has written since the rooms were created.
             String start = "*";
             for (RoomHandle room : List.of(input(), records(), state())) {
                 NewEvent<byte[]> mark =
                         NewEvent.of(SnakeCaseJson.write(MiningCheckpoint.NONE)).streamId(start);
                 PublishedEvent published = room.publish(mark);
                 var _ = room.trim(new Trim.BeforeOffset(published.offset()));
-                // Not by the trim, which a reader from offset 0 would see as a gap.
+                // Remove the marker instead of trimming it, because a reader from offset 0 would see a trim as a gap.
                 room.remove(published.offset());
                 start = published.streamId();
             }
         }
     }
 
-    /** Deletes those rooms that exist. */
+    /** Deletes all existing rooms of the project. */
     public void delete() {
         List.of(input(), records(), state(), analyses(), results(), tickets(), classes(), snapshots())
                 .forEach(RoomHandle::deleteIfExists);
@@ -136,7 +145,7 @@ public record LogProjectRooms(SynapClient client, String project) {
         }
     }
 
-    /** When the lines of an event of the input or of the records were received. */
+    /** Returns the receive time of an input or records event. */
     public static long receivedMillis(RoomEvent<byte[]> event) {
         String received = event.fields().get(LogRecord.RECEIVED);
         return received == null ? StreamIds.millis(event.streamId()) : Long.parseLong(received);
@@ -150,16 +159,16 @@ public record LogProjectRooms(SynapClient client, String project) {
     public long append(List<NewEvent<byte[]>> events, boolean durable) {
         RoomHandle writer = durable ? input().durable() : input();
         long offset = writer.publishAll(events).getLast().offset();
-        // Workers also look for input regularly, so this message may be lost.
+        // Workers also poll for input, so losing this notification is harmless.
         var _ = client.pubsub().publish(CHANNEL, project);
         return offset;
     }
 
     /**
-     * Appends an event for the worker, and waits until that has applied it.
+     * Appends a control message and waits until the worker has applied it.
      *
-     * @return false if it is not applied within this time; it will be applied later
-     * @throws SynapException if the worker has refused it
+     * @return false on timeout; the message is still applied later
+     * @throws SynapException if the worker rejected the message
      */
     public boolean sendControlMessage(MiningControlMessage kind, byte[] data, Duration timeout) {
         return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), true), timeout);
@@ -175,7 +184,7 @@ public record LogProjectRooms(SynapClient client, String project) {
         return checkpoint.inputOffset() > offset;
     }
 
-    /** Returns the checkpoint as soon as it is as wanted, or as it is after this time. */
+    /** Waits until the checkpoint satisfies the condition or the timeout expires, and returns the latest checkpoint. */
     public MiningCheckpoint awaitCheckpoint(Predicate<MiningCheckpoint> condition, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
@@ -200,7 +209,10 @@ public record LogProjectRooms(SynapClient client, String project) {
                 .orElse(MiningCheckpoint.NONE);
     }
 
-    /** A read finds its start first. If the checkpoint there is replaced then, the next one follows after its patterns. */
+    /**
+     * Finds the latest checkpoint. A read resolves its start offset first, so if that checkpoint is replaced
+     * concurrently, the scan continues past the next checkpoint's patterns.
+     */
     private Optional<RoomEvent<byte[]>> checkpointEvent() {
         return checkpointFrom(From.last()).or(() -> checkpointFrom(From.first()));
     }
@@ -212,31 +224,31 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /**
-     * The stored patterns; the key of each event is the id. A pattern that changes during the reading can appear again
-     * later, and then that form counts.
+     * Streams the stored patterns, keyed by id. A pattern that changes during the scan can appear twice; the later
+     * version wins.
      */
     public Stream<RoomEvent<byte[]>> patterns() {
         return patterns(From.first());
     }
 
-    /** Those of them that are among the latest events of the state. */
+    /** Streams the patterns among the state room's latest events. */
     public Stream<RoomEvent<byte[]>> latestPatterns(int events) {
         return patterns(From.offset(Math.max(0, state().info().nextOffset() - events)));
     }
 
-    /** The states of the sources and files that have delivered something, by id. */
+    /** Returns the progress of each source and file that has delivered lines, by id. */
     public Map<String, LogSourceProgress> sources() {
         Map<String, LogSourceProgress> progressBySource = new LinkedHashMap<>();
         Set<Long> tried = new HashSet<>();
-        // An event is missing if a later checkpoint has replaced it. That one tells where it is.
+        // An event is missing if a later checkpoint replaced it. Retry with that checkpoint's offsets.
         for (boolean isMissing = true; isMissing; ) {
             isMissing = false;
             for (long offset : sourceOffsets()) {
                 if (tried.add(offset)) {
                     isMissing |= !StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> {
-                        LogSourceProgress found =
+                        LogSourceProgress progress =
                                 SnakeCaseJson.read(state().get(offset).value(), LogSourceProgress.class);
-                        progressBySource.put(found.source(), found.withoutParsers());
+                        progressBySource.put(progress.source(), progress.withoutParsers());
                     });
                 }
             }
@@ -248,7 +260,7 @@ public record LogProjectRooms(SynapClient client, String project) {
         List<Long> offsets = new ArrayList<>();
         checkpointEvent().ifPresent(event -> {
             MiningCheckpoint last = SnakeCaseJson.read(event.value(), MiningCheckpoint.class);
-            // The active ones first, because they are replaced soon.
+            // Read the active sources first, because their events are replaced soonest.
             LongStream.range(event.offset() - last.changedSources(), event.offset())
                     .forEach(offsets::add);
             offsets.addAll(last.earlierSources());
@@ -256,9 +268,9 @@ public record LogProjectRooms(SynapClient client, String project) {
         return offsets;
     }
 
-    /** Where a source continues: the position of its last batch; empty if it has none. */
+    /** Returns a source's resume position, taken from its last batch; empty if it has none. */
     public String position(String source) {
-        // The input first: what leaves it meanwhile is in the state then.
+        // Read the input before the state, so that a batch committed in between is found in the state.
         List<String> uncommittedPositions = new ArrayList<>();
         input().events(From.first())
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))

@@ -82,7 +82,9 @@ public record LogProjectStore(
         return history.isAvailable() ? settings.history().memoryBytes() : 0;
     }
 
-    /** The same with this {@code memory_bytes}, on which the default retention depends. */
+    /**
+     * Like {@link #newProject(String)}, with an explicit {@code memory_bytes}, which determines the default retention.
+     */
     public LogProjectDefinition newProject(String id, long memoryBytes) {
         long now = clock.millis();
         return new LogProjectDefinition(
@@ -103,7 +105,8 @@ public record LogProjectStore(
     public void save(LogProjectDefinition project) {
         LogProjectRooms rooms = new LogProjectRooms(client, project.id());
         RoomHandle requests = rooms.room(LogProjectRooms.REQUESTS + project.id());
-        // A refused project must leave no room. The budget refuses its state, and a server without history its records.
+        // A rejected project must leave no room behind, so first create the room that can be rejected: the state room
+        // by the budget, or the records room by a server without history.
         if (!project.hasHistory() || history.isAvailable()) {
             rooms.state().create();
         }
@@ -114,7 +117,7 @@ public record LogProjectStore(
             createRequestRoom(project);
         }
         for (RoomHandle room : hasRequests ? List.of(rooms.records(), requests) : List.of(rooms.records())) {
-            // Only if it is set: any memory_bytes raises the feature level, also 0.
+            // Reset memory_bytes only if it was set, because sending any value, even 0, raises the feature level.
             if (!project.hasHistory() && room.history().memoryBytesMax() > 0) {
                 room.getOrCreate(RoomSettings.unchanged(), 0);
             }
@@ -152,21 +155,21 @@ public record LogProjectStore(
     public void ensureProject(String id, boolean mayCreate) {
         checkId("project", id);
         metadata.runExclusively(() -> {
-            Optional<LogProjectDefinition> found = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
-            if (found.isEmpty() && mayCreate) {
+            Optional<LogProjectDefinition> existing = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
+            if (existing.isEmpty() && mayCreate) {
                 save(newProject(id));
-            } else if (found.isEmpty() || found.get().deletedMillis() != 0) {
+            } else if (existing.isEmpty() || existing.get().deletedMillis() != 0) {
                 throw new SynapException(
                         ErrorCode.PROJECT_NOT_FOUND,
                         "the project '" + id + "' "
-                                + (found.isEmpty()
+                                + (existing.isEmpty()
                                         ? "does not exist, and this client may not create it"
                                         : "is deleted"));
             }
         });
     }
 
-    /** With the level and the patterns of the server's configuration. */
+    /** Creates a redactor with the configured level and patterns. */
     public TextRedactor newRedactor() {
         return new TextRedactor(settings.redaction());
     }

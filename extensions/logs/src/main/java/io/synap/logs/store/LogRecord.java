@@ -23,16 +23,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An entry with its pattern. An event in the records of a project has those of one {@link RawLineBatch}. Immutable.
+ * A parsed entry with its pattern. Each event in a project's records room holds the records of one
+ * {@link RawLineBatch}. Immutable.
  *
- * @param patternId empty if it has no pattern
- * @param template as it was when the entry was mined
+ * @param patternId empty if the entry has no pattern
+ * @param template the pattern's template when the entry was mined
+ * @param sent the labels and metadata supplied by the sender
  */
 public record LogRecord(ParsedLogEntry entry, String patternId, String template, LokiStreamLabels sent) {
     /** The type of the event. */
     public static final String TYPE = "records";
 
-    /** The field of an event with the indexes of those records with which a pattern has started, separated by commas. */
+    /**
+     * The event field that lists, comma-separated, the indexes of records that are the first occurrence of their
+     * pattern.
+     */
     public static final String FIRST = "first";
 
     /** The attribute with the template, as in OpenTelemetry. */
@@ -59,7 +64,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         return times.getMin() + " " + times.getMax();
     }
 
-    /** Whether an event can have records from one time to before another. */
+    /** Whether an event may contain records in [fromMillis, toMillis). */
     public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
         long[] times = timesOf(event);
         return times[0] < toMillis && times[1] >= fromMillis;
@@ -78,7 +83,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         this(entry, patternId, template, LokiStreamLabels.NONE);
     }
 
-    /** The data of an event in columns, which needs feature level 7. Records beyond the limits of that format are {@link #encode}d. */
+    /**
+     * Encodes records in the columnar format, which needs feature level 7. Falls back to {@link #encode} if they exceed
+     * that format's limits.
+     */
     public static byte[] encodeColumns(List<LogRecord> records) {
         return RecordColumnEncoder.encode(records).orElseGet(() -> encode(records));
     }
@@ -87,7 +95,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         return LEVELS.getOrDefault(text, LogEntryLevel.UNKNOWN);
     }
 
-    /** The data of an event as JSON lines. A record has labels and metadata only where they differ from those of the one before it. */
+    /**
+     * Encodes records as compressed JSON Lines. Labels and metadata are written only when they differ from the previous
+     * record's.
+     */
     public static byte[] encode(List<LogRecord> records) {
         LokiStreamLabels[] previousLabels = {LokiStreamLabels.NONE};
         return CompressedJsonLines.write(records, (record, json) -> {
@@ -104,7 +115,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 : Stream.of(first.split(",", -1)).map(Integer::valueOf).collect(Collectors.toSet());
     }
 
-    /** @throws RuntimeException if it is neither of the two formats */
+    /** Decodes an event's records. @throws RuntimeException if the data is neither columnar nor JSON Lines */
     public static List<LogRecord> decode(byte[] data) {
         if (ColumnBatch.isColumnar(data)) {
             List<LogRecord> records = new ArrayList<>();
@@ -121,18 +132,22 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /** Takes the records that {@link #decode(byte[], BitSet, RecordVisitor)} finds. */
     public interface RecordVisitor {
-        /** @param bytes about the size of its JSON */
+        /** @param bytes the approximate size of the record's JSON */
         void visit(int index, LogRecord record, int bytes);
     }
 
-    /** Some records of an event, in their order. Of the others it parses only those that they have their labels from. */
+    /**
+     * Decodes the records at these indexes, in order. A skipped record is parsed only if a selected record inherits its
+     * labels.
+     */
     public static void decode(byte[] data, BitSet indexes, RecordVisitor recordVisitor) {
         if (ColumnBatch.isColumnar(data)) {
             RecordColumnDecoder.decode(data, indexes.length(), indexes::get, recordVisitor);
             return;
         }
         byte[] lines = CompressedJsonLines.decompress(data);
-        // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
+        // Latin-1 maps each byte to one character. Quotes inside values are escaped, so no value can look like a member
+        // name.
         String text = new String(lines, StandardCharsets.ISO_8859_1);
         LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
         int skippedFrom = 0;
@@ -191,7 +206,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
             json.raw(",\"metadata\":{").members(sent.metadata()).raw("}");
         }
         json.raw(",\"attributes\":{").members(entry.fields());
-        // The last one of a name counts, and a sender can have its own template.
+        // Write the template last, so that it overrides a sender's attribute of the same name.
         json.raw(entry.fields().isEmpty() ? "\"" + TEMPLATE + "\":" : ",\"" + TEMPLATE + "\":")
                 .text(template)
                 .raw("}}");

@@ -3,14 +3,14 @@ package io.synap.logs.store;
 import java.util.Map;
 
 /**
- * A source of a project, as a user has defined it. Fields that its type does not have are empty or 0. Immutable.
+ * A user-defined log source of a project. Fields that do not apply to its type are empty or 0. Immutable.
  *
- * @param type such as {@link #PUSH}
- * @param protocol of a listener: {@code tcp}, {@code udp} or {@code both}
- * @param from where a file is read first: {@code beginning} or {@code end}
+ * @param type for example {@link #PUSH}
+ * @param protocol a listener's transport: {@code tcp}, {@code udp} or {@code both}
+ * @param from where tailing starts: {@code beginning} or {@code end}
  * @param command a name in {@link LogAnalysisSettings#commands}
- * @param headers of HTTP requests; their values are secret
- * @param deletedMillis when it was deleted softly; 0 if it was not
+ * @param headers HTTP request headers, whose values are secret
+ * @param deletedMillis when the source was soft-deleted; 0 otherwise
  */
 public record LogSourceDefinition(
         String project,
@@ -31,7 +31,7 @@ public record LogSourceDefinition(
     public static final ProjectMetadataStore.Kind<LogSourceDefinition> KIND =
             new ProjectMetadataStore.Kind<>("source", LogSourceDefinition.class);
 
-    /** The type that is only a name for lines that clients send. */
+    /** The source type that runs nothing and only labels lines pushed by clients. */
     public static final String PUSH = "push";
 
     /** Whether it is neither stopped nor deleted. */
@@ -58,7 +58,7 @@ public record LogSourceDefinition(
                 deleted);
     }
 
-    /** Without the secrets. */
+    /** Omits the settings, which can contain secrets. */
     @Override
     public String toString() {
         return project + "/" + id;

@@ -4,19 +4,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The worker's progress in a source or a file. Immutable.
+ * The worker's progress for a source or file. Immutable.
  *
- * @param entries fewer than the lines if some are joined
- * @param bytes of the lines in UTF-8, without their ends
- * @param problems how many lines had each {@link IngestProblem}, by its text
- * @param formats how many entries had each format
- * @param firstMillis when its first line was received
- * @param position that of its last {@link RawLineBatch} with one
- * @param ended whether its last batch is processed
- * @param parsers what the parser of each stream has learned, by a hash of the stream
- * @param untimedEntries how many entries had no time
- * @param entryNanos the time of the last entry of an uploaded file; 0 if there is none
- * @param firstStreamId of its first event in the records; null if that is not known
+ * @param entries the entry count, lower than the line count if lines were joined
+ * @param bytes the UTF-8 size of the lines, without terminators
+ * @param problems the line count per {@link IngestProblem} name
+ * @param formats the entry count per format
+ * @param firstMillis when the first line was received
+ * @param position the latest resume position from a {@link RawLineBatch}
+ * @param ended whether the final batch has been processed
+ * @param parsers the saved parser states, by stream hash
+ * @param untimedEntries the number of entries without a timestamp
+ * @param entryNanos the timestamp of an uploaded file's last entry; 0 if there is none
+ * @param firstStreamId the stream id of the source's first records event; null if unknown
  */
 public record LogSourceProgress(
         String source,
@@ -38,7 +38,7 @@ public record LogSourceProgress(
         return new LogSourceProgress(source, 0, 0, 0, Map.of(), Map.of(), 0, 0, "", false, Map.of(), 0, 0, null);
     }
 
-    /** Only the worker needs them. */
+    /** Returns a copy without the parser states, which only the worker needs. */
     LogSourceProgress withoutParsers() {
         return new LogSourceProgress(
                 source,

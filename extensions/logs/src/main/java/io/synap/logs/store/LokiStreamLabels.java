@@ -11,14 +11,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which attributes of an entry its sender gave as labels of the stream, and which as structured metadata, in Loki's sense.
- * Immutable.
+ * The attributes that an entry's sender supplied as Loki stream labels and as structured metadata. Immutable.
  *
- * @param labels with their names as LogQL has them; empty if the protocol has no labels
- * @param metadata by the names of the attributes. A value is empty if the entry has the same
+ * @param labels keyed by LogQL label name; empty if the protocol has no labels
+ * @param metadata keyed by attribute name; an empty value means the same value as in the entry
  */
 public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, String> metadata) {
-    /** Of a line whose protocol has no labels. */
+    /** The value for a line whose protocol has no labels. */
     public static final LokiStreamLabels NONE = new LokiStreamLabels(Collections.emptySortedMap(), Map.of());
 
     /** Every stream has this label. */
@@ -27,10 +26,13 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
     /** Every line has this metadata. */
     public static final String LEVEL = "detected_level";
 
-    /** The attribute that keeps the metadata {@code level} of Loki's push; the parser takes that for the level of the entry. */
+    /**
+     * The attribute that preserves the {@code level} metadata of a Loki push, because the parser consumes {@code level}
+     * as the entry's level.
+     */
     public static final String SENT_LEVEL = "loki.level";
 
-    /** The labels from which Loki takes the name of the service; the first one that a stream has counts. */
+    /** The labels from which Loki derives the service name, in order of precedence. */
     private static final List<String> SERVICE_LABELS = List.of(
             "service",
             "app",
@@ -52,7 +54,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
     private static final List<String> HOST_ATTRIBUTES = List.of("host.name", "hostname", "host");
     private static final List<String> FILE_ATTRIBUTES = List.of("log.file.name");
 
-    /** By the labels that Grafana's agents give them. */
+    /** Maps the label names used by Grafana's agents to attribute names. */
     private static final Map<String, String> KUBERNETES_ATTRIBUTES = Map.of(
             "namespace",
             "k8s.namespace.name",
@@ -64,8 +66,8 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
             "k8s.node.name");
 
     /**
-     * A {@link RawLogLine#stream} that also tells which attributes are labels: their names follow the id, each after a line feed.
-     * A name has a tab and a value after it if the attribute of that name has another value.
+     * Encodes a {@link RawLogLine#stream} that also lists the labels: the id, then each label name, each ended by a
+     * line feed. A name is followed by a tab and the label's value if that differs from the attribute of the same name.
      */
     public static String stream(String id, Map<String, String> labels, Map<String, String> attributes) {
         StringBuilder stream = new StringBuilder(id).append('\n');
@@ -104,7 +106,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         return new LokiStreamLabels(Collections.unmodifiableSortedMap(labels), metadata);
     }
 
-    /** A name as LogQL can have it: of ASCII letters, digits and underscores, and with no digit at the start. */
+    /** Converts text to a valid LogQL label name: ASCII letters, digits and underscores, not starting with a digit. */
     public static String toLabelName(String text) {
         char[] name = text.toCharArray();
         for (int i = 0; i < name.length; i++) {
@@ -113,7 +115,9 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         return (name.length == 0 || Character.isDigit(name[0]) ? "key_" : "") + new String(name);
     }
 
-    /** The labels of the sender, or else the source and what the entry says about its service, host, file and pod. */
+    /**
+     * Returns the sender's labels, or else labels derived from the source and the entry's service, host, file and pod.
+     */
     public SortedMap<String, String> labelsOf(ParsedLogEntry entry, String source) {
         if (!labels.isEmpty()) {
             return labels;
@@ -133,7 +137,10 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         return Collections.unmodifiableSortedMap(derived);
     }
 
-    /** The metadata of the sender, or else all that is known of the entry and is no label. Both have {@link #LEVEL}. */
+    /**
+     * Returns the sender's metadata, or else all entry fields that are not labels. Adds {@link #LEVEL} unless it is a
+     * stream label.
+     */
     public SortedMap<String, String> metadataOf(ParsedLogEntry entry, Map<String, String> streamLabels) {
         SortedMap<String, String> result = new TreeMap<>();
         if (labels.isEmpty()) {

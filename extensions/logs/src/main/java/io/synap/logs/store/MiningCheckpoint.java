@@ -5,22 +5,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The position of a project's stored patterns and counts. It is written atomically with them. Immutable.
+ * A project's mining checkpoint, written atomically with its patterns and counts. Immutable.
  *
- * @param number counts the checkpoints of the project
- * @param inputOffset the committed offset: the first event of the input that is not counted
- * @param controlOffset of the last {@link MiningControlMessage} event that is applied, such as an edit of a pattern
- * @param remineOffset the next event of the records while they are mined again; else -1
- * @param remineEnd the stream id before which the records are mined again
- * @param lines of all sources, also of those that are deleted
- * @param problems how many of them had each {@link IngestProblem}, by its text
- * @param patterns how many are stored
- * @param evictedPatterns how many were evicted so far
- * @param earlierSources the offsets of the sources that have not changed, so that they are found among many patterns
- * @param changedSources how many sources stand just before this checkpoint
- * @param obsolete the start and the end of each range of offsets whose patterns and sources no longer exist, in ascending
- *     order; the worker removes these events afterwards
- * @param refusals why the latest edits were refused, by their offset in the input
+ * @param number the checkpoint's sequence number
+ * @param inputOffset the committed offset: the first input event not yet counted
+ * @param controlOffset the offset of the last applied {@link MiningControlMessage}, such as a pattern edit
+ * @param remineOffset the next records offset during re-mining; otherwise -1
+ * @param remineEnd the exclusive stream id at which re-mining ends
+ * @param lines the total over all sources, including deleted ones
+ * @param problems the line count per {@link IngestProblem} name
+ * @param patterns the number of stored patterns
+ * @param evictedPatterns the number of patterns evicted so far
+ * @param earlierSources the offsets of unchanged sources, so that they are found without scanning the patterns
+ * @param changedSources the number of source events directly before this checkpoint
+ * @param obsolete ascending start and end offsets of the ranges of deleted patterns and sources, which the worker
+ *     removes afterwards
+ * @param refusals why recent edits were rejected, by input offset
  */
 public record MiningCheckpoint(
         long number,
@@ -38,7 +38,7 @@ public record MiningCheckpoint(
         int changedSources,
         List<Long> obsolete,
         Map<Long, Refusal> refusals) {
-    /** Before the first one. */
+    /** The state before the first checkpoint. */
     public static final MiningCheckpoint NONE =
             new MiningCheckpoint(0, 0, 0, -1, "", 0, 0, 0, Map.of(), 0, 0, List.of(), 0, List.of(), Map.of());
 
@@ -46,8 +46,8 @@ public record MiningCheckpoint(
     public record Refusal(String code, String message) {}
 
     public boolean isObsolete(long offset) {
-        int found = Collections.binarySearch(obsolete, offset);
-        int boundsAtOrBelow = found >= 0 ? found + 1 : -found - 1;
+        int searchResult = Collections.binarySearch(obsolete, offset);
+        int boundsAtOrBelow = searchResult >= 0 ? searchResult + 1 : -searchResult - 1;
         return boundsAtOrBelow % 2 == 1;
     }
 }

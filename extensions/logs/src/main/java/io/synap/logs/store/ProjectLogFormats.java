@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The log formats that users have added to a project, in the order in which they are tried. Each batch of lines carries them, so a
- * change applies from a definite line on, also after a failover and in a separate worker. Immutable.
+ * A project's custom log formats, in matching order. Every batch of lines carries them, so a change takes effect at a
+ * definite line, even after a failover or in a standalone worker. Immutable.
  *
  * @param json an array of {@link LogFormatDefinition}; empty for none
  */
@@ -33,7 +33,7 @@ public record ProjectLogFormats(String json) {
             .weigher((String json, LogFormats _) -> heapBytes(json))
             .build();
 
-    /** An estimate. A blank or a percent sign of a pattern starts up to two nodes of 300 bytes. */
+    /** Estimates the compiled size. Each space or percent sign in a pattern creates up to two nodes of 300 bytes. */
     private static int heapBytes(String json) {
         return json.chars().map(character -> character == ' ' || character == '%' ? 600 : 32).sum();
     }

@@ -18,13 +18,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Small items such as projects, sources and files: a compacted room, and a copy of it on the heap. Only the primary server writes it. Its
- * methods wait for the server. Thread-safe.
+ * Stores small items such as projects, sources and files in a compacted room, with a full cache on the heap. Only the
+ * primary writes. Methods block on the server. Thread-safe.
  */
 public final class ProjectMetadataStore {
     public static final String ROOM = ReservedNames.PREFIX + "catalogue";
 
-    /** Each takes some hundred bytes of heap. */
+    /** The item limit. Each item takes a few hundred bytes of heap. */
     public static final int ITEMS_MAX = 100_000;
 
     /**
@@ -38,12 +38,12 @@ public final class ProjectMetadataStore {
         }
     }
 
-    /** The id of a project in this metadata store is empty. */
+    /** Project definitions, which are stored with an empty item id. */
     public static final Kind<LogProjectDefinition> PROJECTS = new Kind<>("project", LogProjectDefinition.class);
 
     private static final class Item {
         final long offset;
-        /** The stored bytes, until it is read for the first time. */
+        /** The serialized bytes, replaced by the parsed value on first read. */
         Object value;
 
         Item(long offset, Object value) {
@@ -67,12 +67,15 @@ public final class ProjectMetadataStore {
         this(client, ROOM);
     }
 
-    /** A further one, without projects, for items that change too often to share the lock of the first. */
+    /**
+     * Creates a separate store without project definitions, for items that change too often to share the main store's
+     * lock.
+     */
     public ProjectMetadataStore(SynapClient client, String roomName) {
         this.table = new CompactedTable(client, roomName);
     }
 
-    /** The ids of all projects, without a copy of the metadata store. */
+    /** Reads the ids of all projects without building the cache. */
     public static List<String> projectIds(SynapClient client) {
         return new CompactedTable(client, ROOM)
                 .scan()
@@ -81,18 +84,18 @@ public final class ProjectMetadataStore {
                 .toList();
     }
 
-    /** Runs several calls without other changes between them. */
+    /** Runs several calls under the store's lock, so that no other change interleaves. */
     public synchronized <T> T exclusively(Supplier<T> calls) {
         return calls.get();
     }
 
-    /** The same for calls without a result. */
+    /** Like {@link #exclusively}, for calls without a result. */
     public synchronized void runExclusively(Runnable calls) {
         calls.run();
     }
 
     /**
-     * Creates rooms or items of a project unless its removal has started, which would leave them behind.
+     * Creates rooms or items for a project, unless its deletion has started and would orphan them.
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
@@ -142,7 +145,7 @@ public final class ProjectMetadataStore {
         return findCached(kind, project, id);
     }
 
-    /** As {@link #find}, from the copy that the last call has refreshed. */
+    /** Like {@link #find}, but does not refresh a cache that is already loaded. */
     public synchronized <T> Optional<T> findCached(Kind<T> kind, String project, String id) {
         if (epoch == 0) {
             refresh();
@@ -185,10 +188,10 @@ public final class ProjectMetadataStore {
     }
 
     /**
-     * Changes an item, and returns it when it is on disk; empty if it does not exist. The room refuses the change if another leader
-     * has written since the item was read.
+     * Updates an item durably and returns it; empty if it does not exist. The write is conditional, and fails if
+     * another leader has written since the item was read.
      *
-     * @throws SynapException OVERLOADED after that refusal
+     * @throws SynapException OVERLOADED on such a conflict
      */
     public synchronized <T> Optional<T> replace(Kind<T> kind, String project, String id, UnaryOperator<T> change) {
         Optional<T> after = find(kind, project, id).map(change);
@@ -229,7 +232,10 @@ public final class ProjectMetadataStore {
         }
     }
 
-    /** Reads the room again if it differs from the copy: on a replica, or after a write with an unknown outcome. */
+    /**
+     * Reloads the cache if the room has diverged from it, as happens on a replica or after a write with an unknown
+     * outcome.
+     */
     private void refresh() {
         RoomInfo room = table.infoIfExists().orElse(null);
         if (room == null) {

@@ -14,13 +14,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event in the input of a project: lines of one source. Immutable.
+ * A batch of one source's lines, stored as one event in a project's input room. Immutable.
  *
- * @param zone of times that have none
- * @param position where the source continues after these lines, such as an offset in a file; empty if it has none
- * @param last whether the source has ended, so that its results should be stored at once
- * @param fromFile whether the lines are from a file, where old times are normal
- * @param problems how many lines had each {@link IngestProblem} since the batch before
+ * @param zone the zone for timestamps without an offset
+ * @param position the source's resume position after these lines, such as a file offset; empty if it has none
+ * @param last whether the source has ended, so its results should be committed immediately
+ * @param fromFile whether the lines come from a file, where old timestamps are normal
+ * @param problems the line count per {@link IngestProblem} since the previous batch
  */
 public record RawLineBatch(
         String source,
@@ -34,13 +34,13 @@ public record RawLineBatch(
     /** The type of the event. */
     public static final String TYPE = "lines";
 
-    /** Each line can change a pattern, and the changed patterns are stored with one command. */
+    /** The most lines per batch. Each line can change a pattern, and all changed patterns must fit in one command. */
     public static final int LINES_MAX = 500;
 
-    /** The lines and records of a batch must fit into an event also if they cannot be compressed. */
+    /** The most characters per batch. Its lines and its records must each fit in one event, even if incompressible. */
     public static final int CHARS_MAX = 96 << 10;
 
-    /** From this share of a full batch on, it ends before the next entry, so that a stack trace stays together. */
+    /** The fill ratio from which a batch ends at the next entry boundary, so that stack traces are not split. */
     private static final double NEARLY_FULL = 0.6;
 
     /**
@@ -67,7 +67,7 @@ public record RawLineBatch(
         return event;
     }
 
-    /** @throws RuntimeException if the event is no batch */
+    /** @throws RuntimeException if the event is not a batch */
     public static RawLineBatch of(RoomEvent<byte[]> event) {
         Map<String, String> fields = event.fields();
         Map<IngestProblem, Long> problems = new LinkedHashMap<>();

@@ -28,11 +28,11 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
 /**
- * Decodes what {@link RecordColumnEncoder} has encoded. A damaged batch gives an IllegalArgumentException, possibly after some of its
- * records. Confined to one thread.
+ * Decodes the output of {@link RecordColumnEncoder}. A corrupt batch throws IllegalArgumentException, possibly after
+ * some records were delivered. Confined to one thread.
  */
 final class RecordColumnDecoder {
-    /** About what a record and an attribute take besides their texts. */
+    /** The estimated overhead per record and per attribute, excluding their strings. */
     private static final int RECORD_BYTES = 128;
 
     private static final int ATTRIBUTE_BYTES = 8;
@@ -48,7 +48,7 @@ final class RecordColumnDecoder {
     private LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
     private int attributesLeft = ATTRIBUTES_MAX;
 
-    // Of the record that is being read.
+    // Scratch state for the record being decoded.
     private final ColumnWriter body = new ColumnWriter(256);
     private final ColumnWriter value = new ColumnWriter(64);
     private final byte[] digits = new byte[FRACTION_DIGITS];
@@ -72,8 +72,10 @@ final class RecordColumnDecoder {
         labels = texts.get(3);
     }
 
-    /** Gives the visitor the wanted records before an index. It creates no text for the others. */
-    static void decode(byte[] data, int endIndex, IntPredicate isWanted, LogRecord.RecordVisitor visitor) {
+    /**
+     * Passes the selected records before {@code endIndex} to the visitor. Skipped records are not decoded to strings.
+     */
+    static void decode(byte[] data, int endIndex, IntPredicate isSelected, LogRecord.RecordVisitor visitor) {
         RecordColumnDecoder decoder = new RecordColumnDecoder(new ColumnBatch(data));
         long unit = decoder.times.readVarint();
         long time = 0;
@@ -83,7 +85,7 @@ final class RecordColumnDecoder {
             Shape shape = decoder.nextShape();
             decoder.nextLabels();
             decoder.nextBody(shape, time * unit);
-            if (isWanted.test(index)) {
+            if (isSelected.test(index)) {
                 LogRecord record = decoder.record(shape, time * unit);
                 visitor.visit(index, record, decoder.estimateBytes(shape));
             } else {
@@ -124,7 +126,10 @@ final class RecordColumnDecoder {
         return texts;
     }
 
-    /** Values do not overlap, so a record's texts are at most three times its body. */
+    /**
+     * Decodes the next body and its value spans. Values cannot overlap, so a record's strings total at most three times
+     * its body.
+     */
     private void nextBody(Shape shape, long timeNanos) {
         int slots = FIXED_SLOTS + shape.names().size();
         spans = spans.length < 2 * slots ? new int[2 * slots] : spans;
@@ -219,7 +224,7 @@ final class RecordColumnDecoder {
         }
     }
 
-    /** Of the record that was read last. */
+    /** Estimates the size of the last decoded record. */
     private int estimateBytes(Shape shape) {
         int bytes = RECORD_BYTES + body.length() + valueBytes + shape.template().length();
         for (String name : shape.names()) {

@@ -27,13 +27,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Encodes the records of one event in columns. Confined to one thread.
+ * Encodes one event's records in the columnar format. Confined to one thread.
  *
- * <p>Most of a record was parsed from its body. So nothing is stored twice: the body has markers around the message and the values,
- * and markers in place of the digits that follow from the time.
+ * <p>Most of a record is parsed from its body, so the body carries markers to avoid storing it twice: they delimit the
+ * message and the values, and replace digits that can be derived from the timestamp.
  */
 final class RecordColumnEncoder {
-    /** Searching a long body for many values would take quadratic time. */
+    /** Bounds the search for values in a body, which would otherwise be quadratic. */
     private static final int SEARCHED_CHARS_MAX = 1 << 16;
 
     private final ColumnWriter times = new ColumnWriter(1024);
@@ -47,11 +47,11 @@ final class RecordColumnEncoder {
     private LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
     private int attributes;
 
-    // Of the record that is being written.
+    // Scratch state for the record being encoded.
     private final List<String> slots = new ArrayList<>();
     private final byte[] digits = new byte[FRACTION_DIGITS];
 
-    /** Each is a position, a marker, its argument, and the number of bytes that it replaces; see {@link #mark}. */
+    /** Each element packs a position, a marker, its argument and the number of bytes it replaces; see {@link #mark}. */
     private final long[] marks = new long[2 * MARKED_SLOTS_MAX + 4];
 
     private int markCount;
@@ -62,7 +62,7 @@ final class RecordColumnEncoder {
         bodies = new ColumnWriter(bodyChars + bodyChars / 4);
     }
 
-    /** Empty if they exceed the limits of the format. */
+    /** Encodes the records, or returns empty if they exceed the format's limits. */
     static Optional<byte[]> encode(List<LogRecord> records) {
         long unit = 1_000_000_000;
         long chars = 0;
@@ -130,7 +130,7 @@ final class RecordColumnEncoder {
 
     private void addBody(ParsedLogEntry entry, Shape shape) {
         byte[] body = entry.body().getBytes(UTF_8);
-        // One character for each byte, so that a search gives the positions of bytes.
+        // Latin-1 maps each byte to one character, so string indexes are byte offsets.
         String text = new String(body, ISO_8859_1);
         boolean isAscii = text.equals(entry.body());
         markCount = 0;
@@ -201,9 +201,10 @@ final class RecordColumnEncoder {
     }
 
     /**
-     * Returns whether the value is a word of the body that overlaps no other value.
+     * Marks the value if it occurs in the body as a whole word that overlaps no other value, and returns whether it
+     * did.
      *
-     * @param first the index of the first mark of a value
+     * @param first the index of the first value mark
      */
     private boolean markValue(String text, boolean isAscii, int slot, int first) {
         String needle = isAscii ? slots.get(slot) : utf8AsLatin1(slots.get(slot));
@@ -236,7 +237,7 @@ final class RecordColumnEncoder {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** Marks sort by position. At one position a value ends before the next starts, and what replaces bytes comes last. */
+    /** Adds a mark. Marks sort by position; at the same position, value ends come first and byte replacements last. */
     private void mark(int position, int marker, int argument, int replaced) {
         long rank = replaced > 0 ? 2 : marker == VALUE_END ? 0 : 1;
         marks[markCount++] = (long) position << 32 | rank << 24 | (long) marker << 16 | (long) argument << 8 | replaced;

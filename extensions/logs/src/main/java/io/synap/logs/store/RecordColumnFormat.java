@@ -8,11 +8,11 @@ import java.util.List;
 
 /** The format of {@link RecordColumnEncoder} and {@link RecordColumnDecoder}, see docs/internals/data-format.md. Stateless. */
 final class RecordColumnFormat {
-    // Markers in a body. UTF-8 has none of these bytes.
+    // Marker bytes in a body. None of them occurs in valid UTF-8.
     /** The minutes and seconds of the record's time, as in {@code 07:59}. */
     static final int CLOCK = 0xf8;
 
-    /** The first digits of the fraction of its second. Their number follows. */
+    /** The leading digits of the record's fractional second. The digit count follows. */
     static final int FRACTION = 0xf9;
 
     /** The start of a value that is part of the body. The index of its slot follows. */
@@ -21,7 +21,7 @@ final class RecordColumnFormat {
     static final int VALUE_END = 0xfb;
     static final int MESSAGE_START = 0xfc;
 
-    /** Without it, the message ends with the body. */
+    /** The end of the message. If absent, the message extends to the end of the body. */
     static final int MESSAGE_END = 0xfd;
 
     /** Ends a body, and each value in the column of values. */
@@ -35,7 +35,7 @@ final class RecordColumnFormat {
 
     static final int RECORDS_MAX = 8192;
 
-    /** Of all records of a batch, with their labels and metadata. */
+    /** The limit on attributes, labels and metadata across all records of a batch. */
     static final int ATTRIBUTES_MAX = 128 << 10;
 
     static final int FRACTION_DIGITS = 9;
@@ -43,10 +43,10 @@ final class RecordColumnFormat {
     private static final long SECOND_NANOS = 1_000_000_000;
 
     /**
-     * What many records of a batch have in common, and is stored once.
+     * The fields that many records in a batch share, dictionary-encoded once.
      *
-     * @param fixedSlots a bit for each of the fixed slots that has a value
-     * @param names of the attributes, in their order
+     * @param fixedSlots a bit for each fixed slot that has a value
+     * @param names the attribute names, in order
      */
     record Shape(
             String format,

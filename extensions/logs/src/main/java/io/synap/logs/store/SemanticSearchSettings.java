@@ -3,8 +3,9 @@ package io.synap.logs.store;
 /**
  * The semantic search settings. Immutable.
  *
- * @param modelFolder has the jars of an embedding model; empty for the built-in encoder
- * @param vectorBytesMax heap for the vectors of the patterns of all projects
- * @param knowledgeEntriesMax of all projects, whose vectors are on the heap too
+ * @param modelFolder the directory with an embedding model's jars; empty for the built-in encoder
+ * @param vectorBytesMax the heap limit for all projects' pattern vectors
+ * @param knowledgeEntriesMax the limit on knowledge base entries across all projects, whose vectors are also on the
+ *     heap
  */
 public record SemanticSearchSettings(String modelFolder, long vectorBytesMax, int knowledgeEntriesMax) {}

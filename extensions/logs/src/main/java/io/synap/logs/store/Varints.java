@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** Numbers in groups of seven bits, the lowest first, and texts after their length. Stateless. */
+/** Encodes unsigned LEB128 varints and length-prefixed UTF-8 strings. Stateless. */
 public final class Varints {
     private Varints() {}
 

@@ -30,9 +30,9 @@ final class TroubleshootingAdviceTest {
                 .containsExactlyInAnyOrderElementsOf(wanted);
     }
 
-    /** A comma in a list of YAML splits a sentence that has no quotes. */
+    /** In a YAML flow sequence, a comma splits an unquoted sentence into two items. */
     @Test
-    void checksAreWholeSentences() {
+    void suggestedChecksAreCompleteSentences() {
         assertThat(TroubleshootingAdvice.ALL.stream().flatMap(each -> each.checks().stream()))
                 .allMatch(check -> check.matches("[A-Z].*\\."));
     }

@@ -36,7 +36,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void cellsAreQuotedAsTheStandardSays() throws IOException {
+    void csvCellsAreQuotedPerRfc4180() throws IOException {
         assertThat(cell(COMMA, "größe 😀")).isEqualTo("größe 😀");
         assertThat(cell(COMMA, "a,b")).isEqualTo("\"a,b\"");
         assertThat(cell(COMMA, "say \"no\"")).isEqualTo("\"say \"\"no\"\"\"");
@@ -46,7 +46,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void aSpecialCharacterIsFoundAtEachPlace() throws IOException {
+    void specialCharacterAtAnyPositionTriggersQuoting() throws IOException {
         for (int before = 0; before < 20; before++) {
             for (int after = 0; after < 10; after++) {
                 String text = "a".repeat(before) + "%s" + "b".repeat(after);
@@ -60,7 +60,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void aWideRowIsNotKeptAsAWhole() throws IOException {
+    void wideRowIsWrittenInBoundedChunks() throws IOException {
         String text = "ä\"".repeat(30_000);
         List<Integer> pieces = new ArrayList<>();
         ByteArrayOutputStream out = new ByteArrayOutputStream() {
@@ -81,7 +81,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void formulasStayText() throws IOException {
+    void formulaPrefixesAreEscapedAgainstCsvInjection() throws IOException {
         for (String formula : List.of(
                 "=1+1",
                 "+A1",
@@ -105,13 +105,13 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void formulasStayTextIfASpreadsheetExpectsTheOtherDelimiter() throws IOException {
+    void formulasAfterAlternativeDelimiterAreEscaped() throws IOException {
         assertThat(cell(COMMA, "a; =1;-5;b\n@c,=d")).isEqualTo("\"a; '=1;-5;b\n'@c,=d\"");
         assertThat(cell(SEMICOLON, "a,=1;=b")).isEqualTo("\"a,'=1;=b\"");
     }
 
     @Test
-    void noPartOfARandomTextStartsAFormula() throws IOException {
+    void randomTextNeverYieldsAnUnescapedFormula() throws IOException {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int i = 0; i < 3000; i++) {
@@ -124,7 +124,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void numbersStayNumbers() throws IOException {
+    void signedNumbersAreNotEscapedAsFormulas() throws IOException {
         for (String number : List.of("-5", "+7", "-0.25", "-1.5e-3")) {
             assertThat(cell(COMMA, number)).isEqualTo(number);
         }
@@ -142,7 +142,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void onlyTheFormForExcelCutsCells() throws IOException {
+    void onlyExcelDialectTruncatesLongCells() throws IOException {
         String text = "a".repeat(40_000);
         assertThat(cell(COMMA, text)).isEqualTo(text);
         assertThat(cell(new CsvRowWriter.Dialect(',', true, true), text))
@@ -151,7 +151,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void failedJsonCannotBeParsed() throws IOException {
+    void failedJsonExportEndsWithMarkerThatBreaksParsing() throws IOException {
         for (boolean isDocument : List.of(true, false)) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             ExportRowWriter rows = new JsonRowWriter(out, isDocument);

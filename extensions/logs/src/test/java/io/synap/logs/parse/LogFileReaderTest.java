@@ -36,7 +36,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void exportsGiveTheSameEntriesInEveryShapeAndEncoding() throws IOException {
+    void exportFilesYieldSameEntriesForEveryLayoutAndEncoding() throws IOException {
         List<String> files = new ArrayList<>();
         for (String shape : List.of(
                 "[<,>]",
@@ -68,7 +68,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void ordinaryLogsStayLines() throws IOException {
+    void plainLogsAreNotMisdetectedAsCsvOrJsonExports() throws IOException {
         for (String file : List.of(
                 A + "\n" + B,
                 "[2026-03-01 10:00:00] a\n[main] b",
@@ -91,7 +91,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void cellsHaveQuotesSeparatorsAndLineBreaks() throws IOException {
+    void parsesCsvCellsWithQuotesDelimitersAndNewlines() throws IOException {
         assertThat(read(json("Report\n"
                         + "Date,Time,Message\n"
                         + "2026-03-01,10:00:00,'a ''b'', c\r\n"
@@ -122,7 +122,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void longEntryIsCutAndCounted() throws IOException {
+    void oversizedEntryIsTruncatedAndCounted() throws IOException {
         String start = "{\"message\":\"" + "x".repeat(100_000);
         List<String> lines =
                 read("[" + start + "\",\"level\":\"warn\"}," + start + "\\\"]".repeat(500_000) + "\"}," + B + "]");
@@ -135,7 +135,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void entriesSpanTheBuffer() throws IOException {
+    void readsEntriesAcrossBufferBoundaries() throws IOException {
         String error = json("{'time':'2026-03-01 10:00:00','level':'ERROR'}");
         assertThat(read("{\"data\":[" + (error + ",").repeat(9_999) + error + "]}"))
                 .hasSize(10_000);

@@ -75,7 +75,7 @@ class LogFormatTableTest {
                         .allMatch(pair -> pair.length == 1 || pair[1].equals(values.get(pair[0])));
     }
 
-    /** The first wrong entry of each row. */
+    /** Returns the first incorrectly parsed entry of each format. */
     private static List<String> misread(UnaryOperator<String> wrap) {
         List<String> wrong = new ArrayList<>();
         rows().forEach(row -> {
@@ -94,7 +94,7 @@ class LogFormatTableTest {
     }
 
     @Test
-    void eachSampleHasItsBoundaryTimeLevelMessageAndAttributes() {
+    void eachSampleParsesToExpectedBoundaryTimeLevelMessageAndAttributes() {
         assertThat(misread(line -> line)).isEmpty();
     }
 
@@ -105,7 +105,7 @@ class LogFormatTableTest {
     }
 
     @Test
-    void eachRowHasASampleOfItsOwnAndIsValidForAProject() {
+    void eachBuiltInFormatHasASampleAndWorksAsCustomFormat() {
         List<String> rows = rows().filter(row -> row.lines().anyMatch(line -> line.startsWith("name: ")))
                 .toList();
         assertThat(rows).hasSameSizeAs(LogFormats.builtIn());

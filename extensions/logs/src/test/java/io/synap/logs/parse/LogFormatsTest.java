@@ -38,7 +38,7 @@ class LogFormatsTest {
         "%d.%m. %T %Z, 01.02. 12:00:00 UTC",
         "%s, 1769947200"
     })
-    void aPatternHasItsOwnTimeLayoutAndLevels(String layout, String time) {
+    void customFormatAppliesItsTimeLayoutAndLevelMapping(String layout, String time) {
         assertThat(parse(format("%{till:int}~%{time}~%{level}~%{message}", layout, ""), "7~" + time + "~X9~jammed"))
                 .extracting(
                         ParsedLogEntry::format,
@@ -50,7 +50,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void repeatedFieldIsJoinedUpToTwiceTheLengthOfTheValues() {
+    void fieldConcatenationIsCappedAtTwiceTheLengthOfItsValues() {
         Map<String, String> fields = Map.of("message", "a+b" + "+a".repeat(900));
         LogFormats formats = LogFormats.of(List.of(new LogFormatDefinition("till", "", fields, "", "", LEVELS)));
 
@@ -60,7 +60,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void onlyTheEntryStartEndsAnEntry() {
+    void entryStartPatternAloneDelimitsMultilineEntries() {
         for (String pattern : List.of("", ">> %{message}")) {
             LogFormats formats = format(pattern, "", ">>");
             assertThat(parse(formats, ">> one", "10:00:00 ERROR quoted", "{\"a\":1}", ">> two"))
@@ -71,7 +71,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void fieldNamesWinOverTheUsualOnesEvenBeyondTheLimitOfAttributes() {
+    void customFieldMappingOverridesDefaultsEvenPastAttributeLimit() {
         Map<String, String> fields = Map.of("time", "m.day+m.clock", "level", "k?", "message", "what");
         LogFormats formats =
                 LogFormats.of(List.of(new LogFormatDefinition("till", "", fields, "%d/%m/%Y %H", "", LEVELS)));
@@ -110,7 +110,7 @@ class LogFormatsTest {
 
     @Test
     @Timeout(60)
-    void aPatternThatBacktracksExponentiallyGivesUp() {
+    void matchingAbortsOnCatastrophicBacktracking() {
         for (String piece : List.of("%{}a", "%(a%|a%)?", "%{:word}")) {
             assertThat(parse(format(piece.repeat(200) + "%{:int}", "", ""), "a".repeat(LogLineReader.LINE_BYTES_MAX)))
                     .noneMatch(ParsedLogEntry::isUnderstood);

@@ -38,7 +38,7 @@ class LogLineReaderTest {
         "UTF-16BE,true",
         "windows-1252,false"
     })
-    void theEncodingIsFound(Charset charset, boolean withMark) throws IOException {
+    void detectsEncodingWithAndWithoutBom(Charset charset, boolean withMark) throws IOException {
         // Longer than the reader's buffer.
         String text = (withMark ? "\uFEFF" : "") + "Größe 5 €\r\n\n".repeat(10_000) + "end";
         List<String> lines = lines(text.getBytes(charset));
@@ -50,7 +50,7 @@ class LogLineReaderTest {
     }
 
     @Test
-    void gzipAndColoursAreRemoved() throws IOException {
+    void decompressesGzipAndStripsAnsiColors() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (GZIPOutputStream out = new GZIPOutputStream(bytes)) {
             out.write("\033[1;31mERROR\033[0m ü \uFFFD\n".getBytes(UTF_8));
@@ -59,7 +59,7 @@ class LogLineReaderTest {
     }
 
     @Test
-    void aLongLineIsCutAndCounted() throws IOException {
+    void oversizedLineIsTruncatedAndCounted() throws IOException {
         LogLineReader reader =
                 new LogLineReader(new ByteArrayInputStream(("a" + "ü".repeat(5_000_000) + "\nnext\n").getBytes(UTF_8)));
         List<String> lines = lines(reader);
@@ -69,14 +69,14 @@ class LogLineReaderTest {
     }
 
     @Test
-    void aCarriageReturnEndsLinesOnlyWhereNoLineFeedDoes() throws IOException {
+    void carriageReturnEndsLinesOnlyInInputWithoutLineFeeds() throws IOException {
         assertThat(lines("a\u00A0b\rc\r".getBytes(UTF_8))).containsExactly("a b", "c");
         assertThat(lines("1 %\r2 %\nend".getBytes(UTF_8))).containsExactly("1 %\r2 %", "end");
     }
 
     @ParameterizedTest
     @CsvSource({"UTF-8,64", "UTF-8,200001", "UTF-16LE,32", "UTF-16BE,70000"})
-    void aHoleEndsALineAndHidesNone(Charset charset, int zeros) throws IOException {
+    void runOfNulBytesEndsTheLineWithoutLosingLaterLines(Charset charset, int zeros) throws IOException {
         String hole = "\0".repeat(zeros);
         String text = "\uFEFFfirst\n" + hole + "second\ntorn" + hole + "one\0zero\n" + hole;
         LogLineReader reader = new LogLineReader(new ByteArrayInputStream(text.getBytes(charset)));
@@ -86,7 +86,7 @@ class LogLineReaderTest {
     }
 
     @Test
-    void aSplitCharacterLeavesTheRestOfItsLineInUtf8() throws IOException {
+    void truncatedUtf8CharacterDoesNotTriggerCharsetFallback() throws IOException {
         byte[] line = "Größe €".getBytes(UTF_8);
 
         assertThat(lines(Arrays.copyOf(line, line.length - 1))).containsExactly("Größe \uFFFD");
@@ -95,7 +95,7 @@ class LogLineReaderTest {
     }
 
     @Test
-    void sequencesOfATerminalAndDoubledCarriageReturnsAreRemoved() throws IOException {
+    void stripsAnsiEscapeSequencesAndDoubledCarriageReturns() throws IOException {
         assertThat(lines("\033[1G\033[?25l\033[38:5:1mERROR\033(B\033[m failed\r\r\n".getBytes(UTF_8)))
                 .containsExactly("ERROR failed");
     }

@@ -20,7 +20,7 @@ class LogPrefixLayoutTest {
         return parse(parser, List.of(line)).getFirst().message();
     }
 
-    /** Parses so many lines; a # in their start is a word that varies. */
+    /** Parses the given number of lines with this prefix. A # in the prefix stands for a varying word. */
     private void learn(String start, int lines) {
         parse(
                 parser,
@@ -48,7 +48,7 @@ class LogPrefixLayoutTest {
                 "20260301-10:00:00|Cart|3001|",
                 "2026-03-01T10:00:00Z\tinfo\tcart/add.go:7\t"
             })
-    void theMessageFollowsTheHeaderFromTheFirstLineOn(String start) {
+    void commonHeadersAreStrippedFromTheFirstLineOn(String start) {
         for (int i = 0; i < 20; i++) {
             String message = MESSAGES.get(i % MESSAGES.size());
             assertThat(message(parser, start + message)).isEqualTo(message);
@@ -64,7 +64,7 @@ class LogPrefixLayoutTest {
                 "job [a] ended - well",
                 "due at 10:00:00 today"
             })
-    void aRepeatedMessageIsNoHeader(String message) {
+    void repeatedMessageIsNotLearnedAsHeader(String message) {
         for (String start : List.of("", "2026-03-01 10:00:00 ")) {
             assertThat(parse(new LogStreamParser(""), Collections.nCopies(20, start + message)))
                     .extracting(ParsedLogEntry::message)
@@ -74,47 +74,47 @@ class LogPrefixLayoutTest {
 
     @ParameterizedTest
     @ValueSource(strings = {": ", " - "})
-    void aNameBeforeTheMessageCanContainBlanks(String closing) {
+    void loggerNameInHeaderMayContainSpaces(String closing) {
         learn("10:00:00 #" + closing, 20);
         assertThat(message(parser, "10:00:00 my own editor" + closing + "saved"))
                 .isEqualTo("saved");
     }
 
     @Test
-    void secondsAfterANameStayInTheMessageUnlessALevelFollows() {
+    void epochSecondsWithoutFollowingLevelStayInTheMessage() {
         assertThat(message(parser, "10:00:00 job7 1772359200 is late")).isEqualTo("job7 1772359200 is late");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"Mar  1 10:00:00 gate sshd[7]: ", "2026-03-01 10:00:00 "})
-    void theMessageNamesTheLevelIfTheHeaderHasNone(String start) {
+    void levelIsTakenFromMessageWhenHeaderHasNone(String start) {
         assertThat(parse(parser, List.of(start + "error: the key is too short", start + "no error: all is well")))
                 .extracting(ParsedLogEntry::level)
                 .containsExactly(LogEntryLevel.ERROR, LogEntryLevel.UNKNOWN);
     }
 
     @Test
-    void linesWithoutTheTimeOfTheOthersAreAllMessage() {
+    void learnedHeaderIsNotStrippedFromLineWithoutTimestamp() {
         learn("2026-03-01 10:00:00 INFO ", 20);
         assertThat(message(parser, "[1] Out of memory")).isEqualTo("[1] Out of memory");
     }
 
     @Test
-    void theMessageCanStandBeforeOtherFields() {
+    void detectsMessageColumnThatIsNotLast() {
         String line = "2026-03-01 10:00:00,192 | INFO  | closing the idle connection | org.shop.Broker | Broker Task-1";
         assertThat(message(parser, line)).isEqualTo("closing the idle connection");
         assertThat(message(new LogStreamParser(parser.save()), line)).isEqualTo("closing the idle connection");
     }
 
     @Test
-    void aLineWithTooFewColumnsIsAllMessage() {
+    void headerIsNotStrippedFromLineWithTooFewColumns() {
         learn("10:00:00|#|1|", 100);
         assertThat(message(parser, "10:00:00|down")).isEqualTo("10:00:00|down");
         assertThat(message(parser, "10:00:00|cart|1|paid|")).isEqualTo("paid|");
     }
 
     @Test
-    void whatWasLearnedIsSavedAndTheCountsAreDropped() {
+    void learnedLayoutIsPersistedAndStatisticsAreFreedAfterSampling() {
         long empty = parser.bytes();
         learn("10:00:00 gate #: ", 20);
         assertThat(parser.bytes()).isGreaterThan(empty + LogPrefixStatistics.BYTES);
@@ -127,7 +127,7 @@ class LogPrefixLayoutTest {
     }
 
     @Test
-    void aSettledHeaderIsLearnedAgainWhenItsLevelIsGone() {
+    void headerLayoutIsRelearnedWhenLevelFieldDisappears() {
         learn("10:00:00 INFO [#] ", LogPrefixLearner.SAMPLE_LINES);
         learn("10:00:00 ", 200);
         assertThat(message(parser, "10:00:00 disk is full")).isEqualTo("disk is full");

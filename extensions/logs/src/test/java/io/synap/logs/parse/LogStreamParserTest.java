@@ -22,7 +22,10 @@ class LogStreamParserTest {
     private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
     private static final String SPAN = "00f067aa0ba902b7";
 
-    /** Each line, and below it: format, time of day in UTC, level, logger, thread, message, fields. */
+    /**
+     * Pairs of lines: an input line, then its expected format, time of day in UTC, level, logger, thread, message and
+     * fields.
+     */
     private static final List<String> EXAMPLES = """
         disk is full
         text||unknown|||disk is full|{}
@@ -136,7 +139,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void eachFormatIsFoundInOneLineAndInAMixedStream() {
+    void detectsEachFormatFromASingleLineAndInAMixedStream() {
         List<String> lines = everySecond(0);
         assertThat(lines.stream().map(line -> shown(parse(line).getFirst()))).containsExactlyElementsOf(everySecond(1));
         List<ParsedLogEntry> mixed = parse(new LogStreamParser(""), lines);
@@ -165,7 +168,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void levelsAreWordsOrNumbers() {
+    void parsesNamedAndNumericLogLevels() {
         assertThat(Stream.of("Verbose", "7", " Information", "40", "err", "EMERG", "loud", "70", ""))
                 .map(LogEntryLevel::of)
                 .containsExactly(
@@ -191,7 +194,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void theProtocolWinsOverTheText() {
+    void shipperMetadataOverridesFieldsParsedFromTheLine() {
         Map<String, String> known = Map.of("level", "WARN2", "logger", "cart", "trace_id", TRACE, "user", "bob");
         ParsedLogEntry entry = parse(
                         new RawLogLine("ts=1772359200 level=info thread=t user=ann id=1 msg=paid", "", 7, known, true))
@@ -208,7 +211,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void aWholeEntryIsNeverJoined() {
+    void entryMarkedCompleteIsNotJoinedWithAdjacentLines() {
         assertThat(parse(
                         RawLogLine.of("one"),
                         new RawLogLine("\tfailed\r\n\tat Shop", "", 7, Map.of(), true),
@@ -218,7 +221,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void theRestOfAnEntryInTheNextCallIsAContinuation() {
+    void multilineEntrySplitAcrossBatchesIsMarkedAsContinuation() {
         LogStreamParser parser = new LogStreamParser("");
         ParsedLogEntry first = parse(parser, List.of("10:00:00 ERROR failed", "Traceback (most recent call last):"))
                 .getFirst();
@@ -232,7 +235,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void aFrameJoinsTheLinesOfItsException() {
+    void stackTraceWithMultilineMessageIsJoinedIntoOneEntry() {
         assertThat(parse(
                         "10:00:00 ERROR one",
                         "java.sql.SQLException: syntax error",
@@ -273,7 +276,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void aCrashWithoutAHeaderHasALevel() {
+    void headerlessCrashLineGetsErrorOrFatalLevel() {
         assertThat(Stream.of(
                         "Exception in thread \"main\" java.io.IOException",
                         "Traceback (most recent call last):",
@@ -287,7 +290,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void linesOfContainersAreJoined() {
+    void dockerAndCriPartialAndContinuationLinesAreJoined() {
         assertThat(parse(
                         "{\"log\":\"ERROR failed\\n\"}",
                         "{\"log\":\"\\tat Shop.main\\n\"}",
@@ -306,14 +309,14 @@ class LogStreamParserTest {
     }
 
     @Test
-    void anExceptionWithoutALineAboveItIsAnErrorAndNoLogger() {
+    void standaloneExceptionIsAnErrorAndItsClassIsNotParsedAsLogger() {
         assertThat(parse("java.lang.IllegalStateException: pool is closed", "\tat Shop.main"))
                 .extracting(ParsedLogEntry::message, ParsedLogEntry::level, ParsedLogEntry::logger)
                 .containsExactly(tuple("java.lang.IllegalStateException: pool is closed", LogEntryLevel.ERROR, ""));
     }
 
     @Test
-    void aSplitLineIsReadAsAWhole() {
+    void criPartialLinesAreReassembledBeforeParsing() {
         List<String> parts = ofContainer(
                 "stdout P {\"data\":\"x", "stdout P y\",\"level\":\"err", "stdout F or\",\"msg\":\"paid\"}");
 
@@ -327,7 +330,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void aSplitLineTakesNoPartOfAnotherContainer() {
+    void partialLineIsNotJoinedWithLineOfAnotherContainer() {
         assertThat(parse(
                         "web-1  | 2026-03-01T10:00:00Z stdout P first half",
                         "db-1   | 2026-03-01T10:00:00Z stdout F vacuum"))
@@ -360,7 +363,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void aSplitLineOfStandardErrorContinuesAfterARestart() {
+    void partialStderrLineContinuesAfterParserStateIsRestored() {
         LogStreamParser before = new LogStreamParser("");
         parse(before, ofContainer("stderr P first half"));
 
@@ -370,7 +373,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void detailsOfPostgresqlAreFieldsOfTheirError() {
+    void postgresDetailAndStatementLinesBecomeFieldsOfTheError() {
         String start = "2026-03-01 10:00:00.120 UTC [881] ";
         List<ParsedLogEntry> entries = parse(
                 start + "ERROR:  duplicate key",
@@ -395,7 +398,7 @@ class LogStreamParserTest {
 
     @Test
     @Timeout(60)
-    void longRepetitionsAreKeptWhole() {
+    void longRepetitiveLinesParseWithinTimeoutAndKeepTheirBody() {
         List<String> pieces = List.of(
                 "{\"a\":",
                 "[",
@@ -419,7 +422,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void damagedLinesAreEachInOneEntry() {
+    void everyFuzzedLineEndsUpInExactlyOneEntry() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
 
         Random random = new Random(seed);

@@ -42,7 +42,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void theStateOfContainersIsBounded() {
+    void perContainerParserStateIsBounded() {
         parse(
                 parser,
                 IntStream.range(0, 100).mapToObj(i -> "web-" + i + "  | up").toList());
@@ -54,7 +54,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aLineWithoutTheUsualHeaderContinuesAMessageButACrashDoesNot() {
+    void headerlessLineIsAContinuationUnlessItStartsACrashReport() {
         parse(parser, Collections.nCopies(10, "10:00:00 INFO up"));
         assertThat(entries("""
             10:00:00 INFO query
@@ -79,7 +79,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aWordOfASentenceIsNoLevelAndANumberIsNoStatus() {
+    void levelIsNotInferredFromWordsOrNumbersInsideMessageText() {
         assertThat(entries("""
             10:00:00 the level was set to DEBUG today
             10:00:00 opened /var/log/error.log
@@ -90,7 +90,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aWholeEntryCanHaveItsMessageInItsSecondLine() {
+    void messageIsExtractedFromSecondLineOfCompleteEntry() {
         RawLogLine whole = new RawLogLine("fail: Shop[0]\r\n      no answer", "", 0, Map.of(), true);
         assertThat(parser.parse(List.of(whole), ZoneOffset.UTC, 0))
                 .map(ParsedLogEntry::message)
@@ -112,7 +112,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aBlockFormatEndsAtTheHeaderOfAnotherProgram() {
+    void multilineBlockEndsAtHeaderOfAnotherFormat() {
         for (String block : List.of("/app/cart.js:7", "2026-03-01T10:00:00.123456+00:00", "--0a1b-A--")) {
             assertThat(entries(block + "\nWARN 2026-03-01 10:00:00 disk is full"))
                     .endsWith("warn 1 disk is full");
@@ -122,7 +122,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aTracebackIsNoPartOfARequestInAnyLayoutOrBatch() {
+    void tracebackIsNotJoinedToPrecedingAccessLogLine() {
         String request = "[pid: 7] 10.0.0.1 [Sun Mar  1 10:00:00 2026] GET /a => (HTTP/1.1 200)\n";
         String trace = "Traceback (most recent call last):\n  File \"a.py\", line 7\nKeyError: 'a'\n";
         assertThat(entries(request.repeat(20) + trace + request).get(20)).startsWith("error 3");
@@ -137,7 +137,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aJsonTextSequenceIsJson() {
+    void rfc7464JsonTextSequenceIsParsedAsJson() {
         assertThat(entries("\036{\"level\":\"warn\",\"msg\":\"stock is low\"}")).containsExactly("warn 1 stock is low");
     }
 
@@ -151,7 +151,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aBodyCanBeUnwrapped() {
+    void unwrapStripsComposeDockerAndSyslogEnvelopes() {
         assertThat(LogStreamParser.unwrap("web-1  | 2026-03-01T10:00:00.123456789Z a\n"
                         + "{\"log\":\"\\tb\\n"
                         + "\"}\n"

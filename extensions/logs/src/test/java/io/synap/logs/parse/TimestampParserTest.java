@@ -25,7 +25,7 @@ class TimestampParserTest {
     }
 
     @Test
-    void manyShapesNameOneTime() {
+    void equivalentTimestampFormatsParseToTheSameInstant() {
         assertAll(
                 "2026-03-01T13:00:00Z",
                 "2026-03-01T13:00:00Z",
@@ -67,7 +67,7 @@ class TimestampParserTest {
     }
 
     @Test
-    void whatIsNoTimeOrOverflowsIsNone() {
+    void invalidOrOutOfRangeTimestampReturnsZero() {
         assertAll(
                 "none",
                 "",
@@ -84,7 +84,7 @@ class TimestampParserTest {
     }
 
     @Test
-    void aMissingYearOrDateIsThatOfTheNearestPast() {
+    void missingYearOrDateResolvesToMostRecentOccurrence() {
         assertThat(read("Dec 31 23:59:00", "2027-01-01T00:01:00Z")).isEqualTo("2026-12-31T22:59:00Z");
         assertThat(read("Jan  1 00:30:00", "2026-12-31T23:30:00Z")).isEqualTo("2026-12-31T23:30:00Z");
         assertThat(read("Jun 14 12:00:00")).isEqualTo("2025-06-14T10:00:00Z");
@@ -94,7 +94,7 @@ class TimestampParserTest {
     }
 
     @Test
-    void aStreamKeepsTheOrderOfDayAndMonthThatItHasShown() {
+    void ambiguousDateUsesDayMonthOrderLearnedFromTheStream() {
         LogStreamParser parser = new LogStreamParser("");
         LogStreamParserTest.parse(parser, List.of("31/05/2025 10:00:00 a"));
         ParsedLogEntry next = LogStreamParserTest.parse(

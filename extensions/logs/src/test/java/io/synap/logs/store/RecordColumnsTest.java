@@ -33,7 +33,7 @@ class RecordColumnsTest {
     private final Random random = new Random(SEED);
 
     @Test
-    void randomRecordsAreReadAsFromJsonLines() {
+    void columnarAndJsonLinesFormatsDecodeToTheSameRecords() {
         for (int round = 0; round < 300; round++) {
             List<LogRecord> records = Stream.generate(this::randomRecord)
                     .limit(random.nextInt(30))
@@ -53,7 +53,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void aStoredBatchStaysReadable() {
+    void decodesGoldenColumnarBatch() {
         ParsedLogEntry entry = new ParsedLogEntry(
                 "07:07:07.123 [main] WARN user=ann is slow",
                 "user=ann is slow",
@@ -82,7 +82,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void theTimeAndTheValuesOfABodyAreNotStoredTwice() {
+    void timestampAndFieldValuesRepeatedInBodyAreStoredOnce() {
         List<LogRecord> records = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             String id = HexFormat.of().toHexDigits(random.nextLong());
@@ -122,7 +122,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void aDamagedBatchGivesRecordsOrAnIllegalArgument() {
+    void corruptBatchDecodesOrThrowsDamagedBatchError() {
         for (int round = 0; round < 3000; round++) {
             byte[] data = LogRecord.encodeColumns(
                     Stream.generate(this::randomRecord).limit(1 + round % 3).toList());
@@ -138,7 +138,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void aSmallBatchCannotExpandWithoutBound() {
+    void decoderRejectsDecompressionBomb() {
         ColumnWriter header = new ColumnWriter(16);
         List.of(2L, 1L, (long) Integer.MAX_VALUE - 16, 0L).forEach(header::writeVarint);
 
@@ -168,7 +168,10 @@ class RecordColumnsTest {
                 .orElseThrow();
     }
 
-    /** Its values are mostly parts of its body, which overlap each other and the time. */
+    /**
+     * Returns a random record whose field values are mostly substrings of its body that overlap each other and the
+     * timestamp.
+     */
     private LogRecord randomRecord() {
         List<String> body = Stream.generate(() -> WORDS.get(random.nextInt(WORDS.size())))
                 .limit(random.nextInt(12))

@@ -87,7 +87,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void projectThatIsCreatedAgainDropsWhatALateWorkerWritesMeanwhile() {
+    void recreatingProjectDiscardsWritesOfStaleWorker() {
         deleteRooms();
         for (String room : List.of(rooms.state().name(), rooms.records().name())) {
             rooms.room(room)
@@ -143,7 +143,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void evictedPatternsLeaveTheRoom() {
+    void evictedPatternsAreRemovedFromStateRoom() {
         Random random = new Random(1);
         for (int i = 0; i < 12; i++) {
             send(
@@ -163,7 +163,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void consumerOfADeletedProjectWritesNothingIntoItsSuccessor() {
+    void consumerOfDeletedProjectCannotCommitToRecreatedProject() {
         send("app", List.of("a secret of the first project"));
         ProjectLogConsumer late = consumer(MEMORY);
         var _ = late.step();
@@ -179,7 +179,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void foreignEventInTheInputIsSkippedAndCounted() {
+    void malformedInputEventIsSkippedAndCounted() {
         var _ = rooms.append(List.of(NewEvent.of("no batch".getBytes(UTF_8))), false);
         send("app", List.of("after it"));
         finish(consumer(MEMORY));
@@ -189,7 +189,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void linesWithWrongClocksAreKeptAndCounted() {
+    void linesWithImplausibleTimestampsAreKeptAndCounted() {
         Instant now = Instant.now();
         List<RawLogLine> lines = Stream.of(-365, 0, 365)
                 .map(days -> RawLogLine.of(now.plus(Duration.ofDays(days)) + " INFO the job has run"))
@@ -216,7 +216,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void anUploadedEntryWithoutATimeHasThatOfTheEntryBeforeIt() {
+    void uploadedEntryWithoutTimestampInheritsPreviousTimestamp() {
         String upload = "file-0123456789abcdef";
         String crash = "Exception in thread \"main\" java.lang.IllegalStateException";
         long first = Instant.parse("2026-03-01T10:00:00Z").toEpochMilli() * 1_000_000;
@@ -236,7 +236,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void manySourcesWithManyStreamsStayWithinTheMemory() {
+    void manySourcesWithManyStreamsStayWithinMemoryLimit() {
         List<RawLogLine> lines = IntStream.range(0, 100)
                 .mapToObj(stream -> new RawLogLine("10:00:00 INFO started", "app" + stream, 0, Map.of(), false))
                 .toList();

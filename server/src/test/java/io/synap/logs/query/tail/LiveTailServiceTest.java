@@ -43,7 +43,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aSlowQueryLetsOtherWorkRunAndLosesNothing(boolean isPast) throws InterruptedException {
+    void slowTailQueryYieldsToOtherTasksAndLosesNoRecords(boolean isPast) throws InterruptedException {
         LogProjectRooms rooms = server.store().rooms(project);
         var before = rooms.records().info();
         server.post("/api/v1/projects/" + project + "/logs", "INFO a\nINFO b\nINFO c\nINFO d\n")
@@ -84,7 +84,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
     }
 
     @Test
-    void largeBatchesDoNotWaitOnTheHeapAndAreReadAgain() throws InterruptedException {
+    void undeliveredLargeBatchesAreEvictedFromBufferAndReread() throws InterruptedException {
         LogProjectRooms rooms = server.store().rooms(project);
         var records = rooms.records().info();
         byte[] noise = new byte[45_000];

@@ -19,7 +19,7 @@ final class AccountCommandsTest {
     }
 
     @Test
-    void aServerGetsItsUsers(@TempDir Path folder) throws IOException {
+    void userCommandsCreateFirstAdminAndManageAccounts(@TempDir Path folder) throws IOException {
         try (TestServer server = TestServer.persistent(folder)) {
             int port = server.httpPort();
             replay(port, Map.of(), """
@@ -57,11 +57,11 @@ final class AccountCommandsTest {
                 $ role remove mailer
                 Role mailer deleted
                 """);
-            usersHelpThemselves(port, folder);
+            assertSelfServiceCommands(port, folder);
         }
     }
 
-    private static void usersHelpThemselves(int port, Path folder) throws IOException {
+    private static void assertSelfServiceCommands(int port, Path folder) throws IOException {
         replay(port, Map.of("SYNAP_USER", "ann", "SYNAP_PASSWORD", "wrong staple"), """
             $ kv get a
             error: WRONG_CREDENTIALS the server does not accept the user's password, the key or the token

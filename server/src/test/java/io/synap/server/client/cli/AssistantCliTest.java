@@ -16,7 +16,7 @@ final class AssistantCliTest {
     private final String project = SERVER.newProject();
 
     @Test
-    void entryIsExplainedAndPreviewed() {
+    void logsExplainPrintsExplanationAndRedactedPreview() {
         try (CliTranscriptRunner shell = new CliTranscriptRunner(SERVER.port())) {
             assertThat(shell.run("logs explain " + project + " --text -", "ERROR Too many open files\n"))
                     .contains("file descriptors");
@@ -29,7 +29,7 @@ final class AssistantCliTest {
     }
 
     @Test
-    void chatSendsTheEarlierMessages() {
+    void chatSendsConversationHistoryToModel() {
         FakeAiProvider.Model model = FakeAiProvider.choose(SERVER, project, "openai")
                 .answer("Nothing", " much.")
                 .answer("No.");
@@ -43,7 +43,7 @@ final class AssistantCliTest {
     }
 
     @Test
-    void controlCharactersAreEscapedAndAStreamWithoutAnEndIsAnError() throws IOException {
+    void chatEscapesControlCharactersAndReportsTruncatedStream() throws IOException {
         MockHttpServer other = new MockHttpServer(exchange -> {
             try (exchange) {
                 exchange.sendResponseHeaders(200, 0);

@@ -15,7 +15,7 @@ import picocli.CommandLine;
 
 /** Every command of the server can be reached from the command line by a command of its own. */
 class CliCommandCoverageTest {
-    /** The server's command, and what of the command line leads to it. */
+    /** Maps each server command to the CLI command that calls it. */
     private static final String REACHED_BY = """
         apikey.create                key add
         apikey.list                  key list
@@ -380,7 +380,7 @@ class CliCommandCoverageTest {
         """;
 
     @Test
-    void everyCommandOfTheServerIsReached(@TempDir Path folder) throws IOException {
+    void everyServerCommandHasCliCommand(@TempDir Path folder) throws IOException {
         try (TestServer server = TestServer.persistent(folder);
                 CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             List<String> names = shell.run("command --list", "").lines().toList();

@@ -54,7 +54,7 @@ class CliFailuresTest {
 
     /** A file in /sys reports a larger size than it has. */
     @Test
-    void sendKeepsTheLastLinesOfAnInputThatEndsBeforeItsSize() {
+    void logsSendKeepsLastLinesWhenInputOverstatesItsSize() {
         InputStream input = new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)) {
             @Override
             public synchronized int available() {
@@ -76,7 +76,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void sendEndsWhenItsRetryTimeIsOver() {
+    void logsSendFailsAfterRetryTimeout() {
         assertThat(shell.run("logs send " + project + " --retry-for 0s", linesWithLostReply()))
                 .contains("error: CONNECTION_LOST");
     }
@@ -100,7 +100,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void redirectIsNoSuccess() throws IOException {
+    void httpRedirectIsReportedAsError() throws IOException {
         try (MockHttpServer redirecting = MockHttpServer.responding(302, "");
                 CliTranscriptRunner behind = new CliTranscriptRunner(redirecting.port())) {
             assertThat(behind.run("metrics", "")).contains("error: ", "redirect");
@@ -108,7 +108,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void failedTestOfAChannelHasExitCodeOne() throws IOException {
+    void failedAlertChannelTestExitsWithOne() throws IOException {
         try (MockHttpServer receiver = MockHttpServer.responding(500, "");
                 AlertFixture alerts = new AlertFixture();
                 CliTranscriptRunner direct = new CliTranscriptRunner(AlertFixture.SERVER.port())) {

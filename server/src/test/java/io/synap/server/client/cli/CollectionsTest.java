@@ -47,7 +47,7 @@ class CollectionsTest {
     }
 
     @Test
-    void hashesKeepAnyBytes() {
+    void hashCommandsRoundTripBinaryValues() {
         Hashes<byte[]> hashes = client.hashes(Codec.bytes());
         byte[] bytes = {0, -1, '"'};
         assertThat(await(hashes.put("h", "a", bytes))).isTrue();
@@ -64,7 +64,7 @@ class CollectionsTest {
     }
 
     @Test
-    void aWaitingClientTakesTheNextItemOfAList() {
+    void blockingPopReceivesNextPushedListItem() {
         Lists<String> lists = client.lists(Codec.text());
         CompletionStage<Optional<String>> taken = lists.takeFirst("l", Duration.ofSeconds(30));
         await(lists.addLast("l", List.of("a", "b", "c", "d", "e", "f")));
@@ -81,7 +81,7 @@ class CollectionsTest {
     }
 
     @Test
-    void setsAreCombined() {
+    void setsSupportUnionIntersectionAndDifference() {
         Sets<String> sets = client.sets(Codec.text());
         await(sets.add("s", List.of("a", "b", "x")));
         await(sets.add("t", List.of("b", "c")));
@@ -95,7 +95,7 @@ class CollectionsTest {
     }
 
     @Test
-    void scoresCanBeInfinite() {
+    void sortedSetCommandsSupportInfiniteScores() {
         SortedSets<String> sets = client.sortedSets(Codec.text());
         Scored<String> top = new Scored<>("top", Double.POSITIVE_INFINITY);
         assertThat(await(sets.put("z", top.member(), top.score()))).isTrue();
@@ -114,7 +114,7 @@ class CollectionsTest {
     }
 
     @Test
-    void bitmapsAreCombined() {
+    void bitmapsSupportBitwiseAndOr() {
         Bitmaps bitmaps = client.bitmaps();
         assertThat(await(bitmaps.first("monday", true))).isEmpty();
         assertThat(await(bitmaps.set("monday", 9, true))).isFalse();
@@ -140,7 +140,7 @@ class CollectionsTest {
     }
 
     @Test
-    void placesAreFoundByDistance() {
+    void geoRadiusSearchReturnsNearestMembersFirst() {
         Places<String> places = client.places(Codec.text());
         Places.Position center = new Places.Position(0, 0);
         assertThat(await(places.put("p", "east", new Places.Position(1, 0)))).isTrue();
@@ -157,7 +157,7 @@ class CollectionsTest {
     }
 
     @Test
-    void anyCommandOfRedisCanBeSent() {
+    void javaClientSendsRawRedisCommandsAndScripts() {
         await(client.redis().call("PFADD", "visitors", "ann", "bob"));
         assertThat(await(client.redis().read("PFCOUNT", "visitors")).integer()).isEqualTo(2);
         assertThat(await(client.redis()
@@ -167,7 +167,7 @@ class CollectionsTest {
     }
 
     @Test
-    void theCommandLineTakesArgumentsAndOptions() {
+    void cliCollectionCommandsAcceptArgumentsAndOptions() {
         try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             assertThat(shell.run("hash mset user name=Ann city=Oslo", "")).isEqualToIgnoringWhitespace("2");
             assertThat(shell.run("hash get user city", "")).contains("Oslo");
@@ -183,7 +183,7 @@ class CollectionsTest {
     }
 
     @Test
-    void bitmapRangesOfTheCommandLineCountBytes() {
+    void cliBitmapRangesAreByteOffsets() {
         try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             shell.run("bitmap setbit none 15 0", "");
             shell.run("bitmap bitop not full none", "");

@@ -56,14 +56,14 @@ class FamilyCommandsTest {
                 "presence",
                 "command"
             })
-    void printsWhatTheTranscriptSays(String name) throws IOException {
+    void cliOutputMatchesRecordedTranscript(String name) throws IOException {
         try (InputStream transcript = Objects.requireNonNull(getClass().getResourceAsStream(name + ".txt"), name)) {
             replays(new String(transcript.readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 
     @Test
-    void whatAClosedPipeDidNotTakeComesAgain() {
+    void messagesNotWrittenToBrokenPipeAreRedelivered() {
         replays("""
             $ queue create pipe --max-deliveries 1
             created
@@ -89,7 +89,7 @@ class FamilyCommandsTest {
     }
 
     @Test
-    void whoFollowsAndIsInterruptedEnds() throws Exception {
+    void interruptedQueueTailExitsWith130() throws Exception {
         replays("""
             $ queue create endless
             created

@@ -34,7 +34,7 @@ class LogCommandsTest {
     }
 
     @Test
-    void projectsAreManaged() {
+    void projectsAreCreatedChangedDeletedAndRestored() {
         String id = LogServerFixture.newId();
 
         assertThat(run("projects create " + id + " --keep-for 2d --keep-bytes 1MB"))
@@ -50,7 +50,7 @@ class LogCommandsTest {
     }
 
     @Test
-    void knowledgeIsWrittenSuggestedAndCopied() {
+    void knowledgeEntriesAreAddedSuggestedExportedAndImported() {
         assertThat(run("knowledge add PROJECT 'Toner empty' --id toner --solution - --tag office", "Replace it."))
                 .isEqualTo("toner, version 1\n");
         assertThat(run("knowledge change PROJECT toner --cause Printing --if-version 2"))
@@ -84,7 +84,7 @@ class LogCommandsTest {
     }
 
     @Test
-    void linesAreSentAndPrintedAsText() {
+    void sentLinesArePrintedWithControlCharactersEscaped() {
         assertThat(run("send PROJECT", "first\nbell \u001b]0;x\u0007\u009b\nlast"))
                 .endsWith("3 accepted\n");
 

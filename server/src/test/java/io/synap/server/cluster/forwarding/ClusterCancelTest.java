@@ -101,7 +101,7 @@ class ClusterCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{near}narrow", "{far}narrow"})
-    void cancelFollowsTheRequestOfANarrowGrant(String key) throws Exception {
+    void userWithRestrictedPermissionsCanCancelForwardedRequest(String key) throws Exception {
         String grant = "{'name':'k','permissions':[{'resource':'kv:" + key + "','actions':['read','write']}]}";
         String secret =
                 cluster.call(leader, "apikey.create", grant).at("/key/key").asText();
@@ -130,7 +130,7 @@ class ClusterCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{near}many", "{far}many"})
-    void thousandForwardedWaitsDelayNothing(String key) throws Exception {
+    void thousandForwardedBlockingPopsDoNotDelayOtherRequests(String key) throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         for (int id = 1; id <= 1000; id++) {
             pop(socket, id, key);
@@ -146,7 +146,7 @@ class ClusterCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{near}race", "{far}race"})
-    void itemIsInTheReplyOrStays(String key) throws Exception {
+    void popRacingWithCancelReturnsItemOrLeavesItInList(String key) throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         for (int id = 1; id <= 100; id++) {
             pop(socket, id, key);
@@ -180,7 +180,7 @@ class ClusterCancelTest {
     }
 
     @Test
-    void itemThatWasTakenOnALostLinkIsNotCancelled() throws Exception {
+    void executedPopWithLostReplyIsNotReportedAsCancelled() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         pop(socket, 1, "{near}lost");
@@ -214,7 +214,7 @@ class ClusterCancelTest {
     }
 
     @Test
-    void waitEndsAlthoughTheRepliesOfItsCancelAreLost() throws Exception {
+    void blockingPopEndsEvenIfCancelReplyIsLost() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         pop(socket, 1, "{near}twice");
@@ -232,7 +232,7 @@ class ClusterCancelTest {
     }
 
     @Test
-    void waitsAreCancelledAfterALeadershipTransfer() throws Exception {
+    void blockingPopsCanBeCancelledAfterLeadershipTransfer() throws Exception {
         List<JsonWebSocketClient> sockets = ThreeVoterCluster.VOTERS.stream()
                 .map(member -> cluster.socket(member, "/ws"))
                 .toList();
@@ -251,7 +251,7 @@ class ClusterCancelTest {
     @ParameterizedTest
     @CsvSource({"a,envelope", "b,rest", "c,mcp", "d,socket", "e,redis", "far,envelope", "far,mcp", "far,socket"})
     @CsvSource({"f,large", "g,huge", "h,forwarded", "i,escaped"})
-    void closedClientTakesNothing(String tag, String transport) throws Exception {
+    void disconnectedWaitingClientConsumesNoMessage(String tag, String transport) throws Exception {
         String queue = "{" + tag + "}" + transport;
         cluster.call(leader, "queue.create", "{'queue':'" + queue + "'}");
         for (String member : List.of(leader, follower)) {

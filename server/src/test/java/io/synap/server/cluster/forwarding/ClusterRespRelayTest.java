@@ -33,7 +33,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Connections of the Redis protocol on followers and a spare, and what a handover does to them. The third member serves reads. */
+/**
+ * Tests RESP connections on followers and a spare, including across leadership transfers. The third member serves reads
+ * locally.
+ */
 @Timeout(120)
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -44,7 +47,7 @@ class ClusterRespRelayTest {
     private final List<TestServer> members = new ArrayList<>();
     private final List<AutoCloseable> clients = new ArrayList<>();
 
-    /** The first two members take turns. */
+    /** The index of the leader, which alternates between the first two members. */
     private int leader;
 
     @BeforeAll
@@ -152,7 +155,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void subscribersAreCountedAtOnceAndOutliveAHandover() throws IOException {
+    void subscribersAreCountedOnLeaderAndSurviveLeadershipTransfer() throws IOException {
         List<RespClient> all = new ArrayList<>();
         for (int member = 0; member <= SPARE; member++) {
             all.add(connect(member, "SELECT 2", "SUBSCRIBE news"));
@@ -183,7 +186,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void pipelinedWritesPassHandoversExactlyOnceWithTheirSession() throws Exception {
+    void pipelinedWritesRunOnceAndKeepSessionAcrossLeadershipTransfers() throws Exception {
         AtomicBoolean done = new AtomicBoolean();
         List<FutureTask<String>> writers = new ArrayList<>();
         for (int member = 0; member <= SPARE; member++) {
@@ -208,7 +211,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void blockedCommandsOutliveAHandoverAndStateOfTheLeaderDoesNot() throws IOException {
+    void leadershipTransferKeepsBlockedCommandsButClosesPinnedConnections() throws IOException {
         List<RespClient> blocked = new ArrayList<>();
         List<RespClient> pinned = new ArrayList<>();
         for (int member = 0; member < SPARE; member++) {
@@ -257,7 +260,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void monitorsWaitsAndMutedConnectionsOutliveAHandover() throws IOException {
+    void monitorWaitAndClientReplyOffSurviveLeadershipTransfer() throws IOException {
         List<RespClient> monitors = new ArrayList<>();
         List<RespClient> muted = new ArrayList<>();
         for (int member : List.of(follower(), SPARE)) {
@@ -290,7 +293,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void aMemberReadsItselfAndSeesEachAcknowledgedWrite() throws IOException {
+    void localFollowerReadSeesEveryAcknowledgedWrite() throws IOException {
         RespClient writer = connect(leader);
         RespClient reader = connect(READER, "CLIENT SETNAME local-reader");
         for (int n = 0; n < 50; n++) {
@@ -300,7 +303,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void commandsAboutTheNodeDoNotDependOnEarlierCommands() throws IOException {
+    void nodeLocalCommandsStayLocalAfterForwardedCommands() throws IOException {
         String[] probes = {"CONFIG GET port", "CLIENT ID", "HELLO", "CLUSTER MYID", "SLOWLOG GET 0"};
         for (int member : List.of(follower(), READER, SPARE)) {
             RespClient client = connect(member);
@@ -319,7 +322,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void aForwardedTransactionReadsTheLeadersNodeButCannotChangeIt() throws IOException {
+    void forwardedTransactionCanReadButNotChangeNodeLocalStateOfLeader() throws IOException {
         RespClient client = connect(follower());
         for (String command : List.of(
                 "CONFIG SET timeout 0 MAXCLIENTS 99",
@@ -345,7 +348,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void theIdOfAMemberUnblocksACommandThatWaitsOnTheLeader() throws IOException {
+    void clientUnblockOnFollowerUnblocksForwardedCommand() throws IOException {
         for (RespClient caller :
                 List.of(connect(follower()), connect(follower(), "GET a"), connect(follower(), "READONLY"))) {
             RespClient blocked = connect(follower());
@@ -358,7 +361,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void aPauseAndAMonitorOfAMemberCoverTheCommandsThatItForwards() throws IOException {
+    void clientPauseAndMonitorOnFollowerApplyToForwardedCommands() throws IOException {
         RespClient writer = connect(follower(), "GET a");
         RespClient administrator = connect(follower(), "GET a");
         RespClient monitor = connect(follower(), "MONITOR");
@@ -391,14 +394,14 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void eachRequestOfAnHttpConnectionIsRoutedByItself() {
+    void requestsOnOneHttpConnectionAreRoutedIndependently() {
         TestServer member = members.get(follower());
         member.ask("GET /api/v1/kv/a");
         assertThat(member.ask("GET /api/v1/replication").path("role").asText()).isEqualTo("replica");
     }
 
     @Test
-    void unusualRequestsKeepTheirRepliesAndTheirOrder() throws IOException {
+    void inlineMalformedAndLargeRequestsAreAnsweredInOrder() throws IOException {
         assertThat(exchange("SET q \"a b\"\r\nGET q\r\n*1\r\nx\r\n"))
                 .isEqualTo("+OK|$3|a b|-ERR Protocol error: expected '$', got 'x'|");
         assertThat(exchange("CLIENT REPLY OFF\r\nINCR muted\r\nCLIENT REPLY ON\r\nINCR muted\r\nQUIT\r\nPING\r\n"))
@@ -414,7 +417,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void aWebSocketSeesPresenceAndTheGapOfAHandover() throws Exception {
+    void webSocketReceivesPresenceAndGapEventOnLeadershipTransfer() throws Exception {
         TestHttpClient http = new TestHttpClient();
         clients.add(http::shutdownNow);
         List<JsonWebSocketClient> pages = new ArrayList<>();

@@ -32,7 +32,7 @@ class ClusterWithoutHttpTest {
     }
 
     @Test
-    void aFollowerAnswersForItselfAndForwardsSubscriptions(@TempDir Path folder) throws IOException {
+    void followerServesNodeLocalCommandsAndForwardsSubscriptions(@TempDir Path folder) throws IOException {
         try (TestServer first = start(folder, "n0");
                 TestServer second = start(folder, "n1")) {
             for (TestServer member : List.of(first, second)) {

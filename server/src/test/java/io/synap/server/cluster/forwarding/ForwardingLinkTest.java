@@ -118,7 +118,7 @@ class ForwardingLinkTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"closing handshake", "close frame", "no close frame", "half-close"})
-    void writeThatPrecedesTheEndOfItsConnectionIsExecuted(String end) throws Exception {
+    void writeSentJustBeforeDisconnectIsExecuted(String end) throws Exception {
         JsonWebSocketClient watch = cluster.socketAfter(leader, "/ws", "kv.watch", "{'keys':['last']}");
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         writeFrame(frames, 1, "{'command':'connection.auth','payload':{'token':'" + KEY + "'}}");
@@ -191,7 +191,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void brokenLinkEndsAConnectionWhoseTransactionTheLeaderKeeps() throws Exception {
+    void brokenLeaderLinkClosesConnectionWithOpenTransaction() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "transaction.multi", "{'client_id':'kept'}");
 
@@ -201,7 +201,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void touchReachesTheLeaderWhichEvicts() throws Exception {
+    void touchIsForwardedToLeader() throws Exception {
         long before = cluster.tracker(follower).links().counter(Event.FORWARDED).sum();
 
         cluster.socketAfter(follower, "/ws", "kv.touch", "{'key':'used'}");
@@ -234,7 +234,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void linksThatLogInAtOnceWaitForThePasswordVerifier() throws Exception {
+    void concurrentLinkLoginsQueueForPasswordVerification() throws Exception {
         cluster.call(leader, "user.create", "{'username':'pool','password':'a long password'," + GRANTS + "}");
         List<JsonWebSocketClient> pool = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -251,7 +251,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void consumerByPathResumesWithItsLatestCredentials() throws Exception {
+    void urlSubscribedConsumerResumesWithLatestCredentials() throws Exception {
         cluster.call(leader, "queue.create", "{'queue':'renewed'}");
         JsonNode first = createKey("first");
         FaultProxy proxy = cluster.proxyOf(follower);
@@ -271,7 +271,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void handoverWaitsForAMemberWhoseLinkIsSlowerThanRaft() throws Exception {
+    void leadershipTransferKeepsBlockingPopOnSlowForwardingLink() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         socket.send("list.blpop", "{'keys':['awaited'],'wait_ms':50000}");
@@ -286,7 +286,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void channelSubscriberLearnsThatItsMemberHasNoLink() throws Exception {
+    void channelSubscriberIsDisconnectedWhenLeaderLinkStaysDown() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "pubsub.subscribe", "{'channels':['news']}");
 

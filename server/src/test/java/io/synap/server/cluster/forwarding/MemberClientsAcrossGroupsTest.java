@@ -55,7 +55,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void forgottenNoOpDoesNotSucceedAfterALaterWrite() throws Exception {
+    void noOpWithLostReplyIsNotReexecutedAfterLaterWrite() throws Exception {
         String follower = cluster.followers().getFirst();
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket =
@@ -76,7 +76,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void nextLeaderRemembersANoOp() throws Exception {
+    void newLeaderDeduplicatesLateAttemptOfNoOpDelete() throws Exception {
         String delete = "{'command':'kv.del','session':'" + "2".repeat(32)
                 + "','number':1,'payload':{'key':'{near}late'},'attempt':";
         String follower = cluster.followers().getFirst();
@@ -93,7 +93,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void roomSubscriptionsOutliveTheLeadersOfBothGroups() throws Exception {
+    void roomSubscriptionsSurviveLeaderChangesInBothGroups() throws Exception {
         List<JsonWebSocketClient> sockets = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
             sockets.add(cluster.socketAfter(

@@ -102,7 +102,9 @@ class MemberClientsTest {
         return cluster.socketAfter(follower, path, "kv.del", "{'key':'none'}");
     }
 
-    /** Runs the action while the follower applies nothing, until so many requests wait for a fence. */
+    /**
+     * Runs the action while the follower applies no entries, until the given number of requests wait for a read fence.
+     */
     private void whileFollowerLags(int fences, Runnable action) {
         long before = count(Event.FENCE);
         Shard shard = cluster.node(follower).engine().shard(TestCluster.shardOf("lag"));
@@ -130,7 +132,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void theConsoleMayConnectOnlyToTheHttpPortsOfMembers() throws IOException {
+    void consoleCspAllowsOnlyHttpAddressesOfMembers() throws IOException {
         Eventually.until(() -> cluster.tracker(follower).servers().size() == 3);
         URI page = URI.create("http://" + cluster.member(follower).httpAddress() + "/");
         String policy = page.toURL().openConnection().getHeaderField("content-security-policy");
@@ -164,7 +166,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void laggingMemberWaitsBeforeItResumesReadsOrLogsIn() throws Exception {
+    void laggingFollowerCatchesUpBeforeServingResumeReadOrLogin() throws Exception {
         JsonWebSocketClient resuming = cluster.socket(follower, "/ws");
         JsonWebSocketClient reading = cluster.socket(follower, "/ws");
         JsonWebSocketClient guest = cluster.socket(follower, "/ws", null);
@@ -248,7 +250,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void electedMemberSettlesItsForwardedWritesBeforeLaterOnes() throws Exception {
+    void newLeaderCompletesItsForwardedWritesBeforeLaterWrites() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = linked("/ws");
         proxy.stall(FaultProxy.From.CLIENT);
@@ -282,7 +284,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void handoverKeepsTheSubscriptionsOfAllMembers() throws Exception {
+    void leadershipTransferKeepsSubscriptionsOnAllMembers() throws Exception {
         List<MemberSubscribers> all = subscribersOn(ThreeVoterCluster.VOTERS, "handover");
         for (String next : List.of(follower, leader)) {
             cluster.transferTo(next);
@@ -291,7 +293,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void handoverExecutesEachWriteOnceAndInOrderWithoutNumbers() throws Exception {
+    void sessionlessWritesRunOnceInOrderAcrossLeadershipTransfer() throws Exception {
         Map<String, JsonWebSocketClient> writers = new TreeMap<>();
         ThreeVoterCluster.VOTERS.forEach(member -> writers.put(member, cluster.socket(member, "/ws")));
         List<CompletableFuture<HttpResponse<String>>> polls = new ArrayList<>();
@@ -323,7 +325,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void numberedHttpWriteWhoseReplyIsLostIsExecutedOnce() throws Exception {
+    void httpWriteWithSessionNumberRunsOnceDespiteLostReply() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         String incr = "{'command':'kv.incr','payload':{'key':'posted'}%s}";
         proxy.stall(FaultProxy.From.SERVER);
@@ -341,7 +343,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void handoverFailsAnOpenTransactionAndKeepsItsConnection() throws Exception {
+    void leadershipTransferAbortsOpenTransactionButKeepsConnection() throws Exception {
         List<JsonWebSocketClient> queueing = new ArrayList<>();
         String step = "{'client_id':'%d','key':'atomic'}";
         for (String member : ThreeVoterCluster.VOTERS) {
@@ -373,7 +375,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void leaderSeesTheAddressAndTheSubscriptionsOfTheClient() throws Exception {
+    void leaderAuthorizesForwardedRequestByClientIpAndSubscriptions() throws Exception {
         call("stream.create", "{'room':'chat:1'}");
         String key = keyWith("remote", "stream:chat:*", ",'allowed_ips':['192.0.2.7']")
                 .at("/key/key")
@@ -387,7 +389,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void revokedKeyLosesItsSubscriptionsAndThePageCanReadTheRefusal() throws Exception {
+    void revokedKeyLosesSubscriptionsAndGets401WithCorsHeader() throws Exception {
         call("stream.create", "{'room':'private'}");
         JsonNode created = keyWith("revoked", "stream:private", "");
         String key = created.at("/key/key").asText();
@@ -410,7 +412,7 @@ class MemberClientsTest {
 
     @Test
     @Tag("nightly")
-    void slowSubscriberDelaysNobody() throws Exception {
+    void slowSubscriberDoesNotDelayOtherSubscribers() throws Exception {
         JsonWebSocketClient slow = cluster.byPath(follower, "/ws/streams/busy?create=true");
         JsonWebSocketClient fast = cluster.byPath(follower, "/ws/streams/busy");
         for (int i = 0; i < 60; i++) {
@@ -426,7 +428,7 @@ class MemberClientsTest {
     @Test
     @Tag("nightly")
     @Order(Order.DEFAULT + 1)
-    void subscriptionsOnFollowersOutliveTheLeader() throws Exception {
+    void subscriptionsOnFollowersSurviveFailover() throws Exception {
         List<MemberSubscribers> all = subscribersOn(cluster.followers(), "failover");
         DataNode former = cluster.node(leader);
         cluster.member(leader).replicatedLog().stepDown(new IOException("a test"));
@@ -437,7 +439,7 @@ class MemberClientsTest {
     @Test
     @Tag("nightly")
     @Order(Order.DEFAULT + 2)
-    void subscriptionsOnASpareOutliveTheMemberThatItCopies() throws Exception {
+    void subscriptionsOnSpareSurviveLossOfReplicationSource() throws Exception {
         cluster.addAddress("spare");
         cluster.start("spare");
         Eventually.until(() -> cluster.tracker("spare").hasLeaderContact());

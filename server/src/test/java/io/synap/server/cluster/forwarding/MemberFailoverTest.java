@@ -76,7 +76,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void consumerByPathKeepsItsRemainingCredit() throws Exception {
+    void urlSubscribedConsumerKeepsRemainingCreditAcrossLeaderChange() throws Exception {
         List<JsonWebSocketClient> consumers = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
             cluster.call(leader, "queue.create", "{'queue':'" + member + "'}");
@@ -100,7 +100,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void refusedRepeatOfAnHttpWriteLeavesItsOutcomeUnknown() throws Exception {
+    void rejectedRetryOfForwardedHttpWriteReturnsLeaderLost() throws Exception {
         JsonNode key = cluster.call(
                 leader,
                 "apikey.create",
@@ -121,7 +121,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void forwardedChangeOfTheOwnAccountIsAnsweredBeforeTheConnectionCloses() throws Exception {
+    void userDeletingOwnAccountViaFollowerGetsReplyBeforeDisconnect() throws Exception {
         cluster.call(leader, "user.create", "{'username':'leaver','password':'a long password','roles':['admin']}");
         FaultProxy proxy = cluster.proxyOf(follower);
         String login = "{'user':'leaver','password':'a long password'}";
@@ -139,7 +139,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void logTailContinuesAtItsCursorOrSaysThatItEnds() throws Exception {
+    void logTailResumesAtCursorAfterLeaderChangeOrEndsWithLeaderLost() throws Exception {
         cluster.call(leader, "logs.create_project", "{'id':'shop'}");
         List<JsonWebSocketClient> tails = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
@@ -167,7 +167,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void pipelinedTransactionsStayAtomicDuringHandovers() throws Exception {
+    void pipelinedTransactionsStayAtomicDuringLeadershipTransfers() throws Exception {
         List<JsonWebSocketClient> sockets = ThreeVoterCluster.VOTERS.stream()
                 .map(member -> cluster.socket(member, "/ws"))
                 .toList();
@@ -198,7 +198,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void successorThatTakesOverLateCostsTheLeaderNoReload() throws Exception {
+    void delayedLeadershipTransferDoesNotReloadFormerLeader() throws Exception {
         SynapServer before = cluster.member(leader).instance();
         cluster.call(leader, "stream.create", "{'room':'late'}");
         JsonWebSocketClient subscriber = cluster.socketAfter(leader, "/ws", "stream.subscribe", "{'room':'late'}");
@@ -218,7 +218,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void transferToALaggingSuccessorChangesNothing() throws Exception {
+    void transferToLaggingFollowerIsRejectedAndKeepsTermAndWaiters() throws Exception {
         ReplicatedLog log = cluster.member(leader).replicatedLog();
         var popped = cluster.request(leader, "POST", "/command", pop("refused"));
         awaitWaiters("refused", 1);
@@ -244,7 +244,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void abortedPopTakesNothingAlthoughTheFollowerDoesNotKnowItsClient() throws Exception {
+    void disconnectCancelsForwardedPopEvenIfFollowerLacksTheApiKey() throws Exception {
         try (RatisPause pause = new RatisPause(RatisPause.APPEND, follower)) {
             Eventually.until(pause::isReached);
             String grant = "{'name':'recent','permissions':[{'resource':'kv:*','actions':['read','write']}]}";
@@ -263,7 +263,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void longPollIsRepeatedAlsoAfterTheTimeForFindingALeader() throws Exception {
+    void longPollIsRetriedEvenAfterLeaderDiscoveryTimeout() throws Exception {
         cluster.call(leader, "stream.create", "{'room':'patient'}");
         FaultProxy proxy = cluster.proxyOf(follower);
         String read = "{'command':'stream.read','payload':{'room':'patient','wait_ms':80000}}";
@@ -294,7 +294,7 @@ class MemberFailoverTest {
         "ws,false,true",
         "resp,false,true"
     })
-    void writeInStepsContinuesAtTheNextLeader(String transport, boolean onLeader, boolean stores) throws Exception {
+    void multiStepWriteCompletesOnNewLeader(String transport, boolean onLeader, boolean stores) throws Exception {
         String member = onLeader ? leader : follower;
         String successor = cluster.followers().getLast();
         String target = "{" + transport + onLeader + stores + "}copy";
@@ -355,7 +355,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void drainsWithoutASuccessorReachEveryVoter() {
+    void drainsWithoutTargetRotateLeadershipThroughAllVoters() {
         List<String> leaders = new ArrayList<>();
         for (var _ : ThreeVoterCluster.VOTERS) {
             String drained = cluster.leader();

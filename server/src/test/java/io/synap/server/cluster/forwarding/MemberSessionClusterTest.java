@@ -42,7 +42,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member has given up does not run on its leader later, although the leader's end of the connection stays open. */
+/**
+ * Tests that a forwarded request which a member has abandoned never runs on the leader later, even if the connection
+ * stays half-open.
+ */
 @Tag("ci")
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -128,7 +131,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void originalOfARepeatedWebSocketRequestIsNotExecutedAndOtherConnectionsContinue() throws Exception {
+    void delayedOriginalOfRetriedWebSocketRequestIsNotExecuted() throws Exception {
         try (RespClient worker = blockedOn("bystander")) {
             assertLatePauseHasNoEffect(cluster.socket(follower, "/ws"), http, "mail");
 
@@ -138,7 +141,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void httpRequestThatArrivesAfterALaterOneIsRefused() {
+    void delayedHttpRequestDoesNotOverwriteNewerWrite() {
         http.delayNext(ENVELOPE);
         String delete = "{'command':'kv.del','payload':{'key':'document'}}";
         assertThat(cluster.request(follower, "POST", "/command", delete).join().body())
@@ -166,7 +169,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void redisRequestThatArrivesAfterALaterOneIsNotExecuted() throws Exception {
+    void delayedRespRequestDoesNotOverwriteNewerWrite() throws Exception {
         try (RespClient client = redis(follower)) {
             resp.delayNext(RELAY);
             assertThatIOException().isThrownBy(() -> client.call("DEL", "forwarded"));
@@ -179,7 +182,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void waitsOfLostConnectionsEndBeforeTheNextRequest() throws Exception {
+    void blockedCommandsOfLostConnectionsAreCancelledBeforeNextRequest() throws Exception {
         String pop = "{'keys':['jobs'],'wait_ms':60000}";
         try (RespClient worker = blockedOn("jobs")) {
             JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
@@ -199,10 +202,10 @@ class MemberSessionClusterTest {
         assertThat(waiters("jobs")).isZero();
     }
 
-    /** It follows the tests that count waiters, because the extensions have waits of their own. */
+    /** This test runs after those that count waiters, because the extensions add waiters of their own. */
     @Test
     @Order(Order.DEFAULT + 1)
-    void extensionStartsNoCommandOfALostConnection() throws Exception {
+    void queuedExtensionCommandOfLostConnectionIsNotExecuted() throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         String create = "{'command':'logs.create_project','payload':{'id':'late-http','name':'HTTP'}}";
         // The first commands need this lock to start the extensions.
@@ -235,7 +238,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void linkThatItsMemberHasReplacedCreatesNoRoom() throws IOException {
+    void createRoomRequestOnSupersededMemberLinkIsIgnored() throws IOException {
         MemberLinks.Side side = cluster.tracker(leader.name()).links().asLeader();
         Supplier<List<MemberLink>> links = () -> side.links().stream()
                 .filter(each -> each.peer().equals(follower))
@@ -266,7 +269,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void heartbeatNeedsTheTokenAndPassesAClientPause() throws Exception {
+    void heartbeatRequiresTokenAndBypassesClientPause() throws Exception {
         String heartbeat = new SessionHeartbeat("spare", ShardGroupTopology.OWN, 1, true, 0, List.of()).text();
         try (RespClient admin = redis(leader.name());
                 RespClient member = new RespClient(leader.ports().resp(), 20_000)) {
@@ -285,7 +288,7 @@ class MemberSessionClusterTest {
 
     @Test
     @Tag("nightly")
-    void connectionOfASilentMemberWithoutHttpEndsOnBothSides() throws Exception {
+    void respRelayOfPartitionedMemberIsClosedOnBothSides() throws Exception {
         cluster.tracker(follower).add(at(leader, 0, resp.port()));
         Eventually.until(() -> resp.has("SYNAP-HEARTBEAT"));
         try (RespClient worker = blockedOn("relayed")) {

@@ -49,7 +49,7 @@ class SignedGridTest {
     }
 
     @Test
-    void aNodeWithAnotherSecretIsNeitherListedNorHeard() {
+    void nodeWithWrongSecretIsUnlistedAndItsMessagesAreRejected() {
         publish(network.join(node("c"), "another secret"), "hint", "1");
 
         assertThat(received).isEmpty();
@@ -92,7 +92,7 @@ class SignedGridTest {
     }
 
     @Test
-    void aSplitAndAMergeChangeTheDirectory() {
+    void networkSplitAndMergeUpdateNodeListAndNotifyListeners() {
         AtomicInteger changes = new AtomicInteger();
         var _ = receiver.onChange(changes::incrementAndGet);
 
@@ -108,7 +108,7 @@ class SignedGridTest {
     }
 
     @Test
-    void theBodyOfAMessageIsBounded() {
+    void oversizedMessageBodyIsRejected() {
         publish(sender, "hint", "x".repeat(ClusterGrid.BODY_BYTES_MAX));
 
         assertThat(received).hasSize(1);

@@ -47,7 +47,7 @@ class ClusterHistoryRepairTest {
     }
 
     @Test
-    void leaderAndFollowerRepairWhatAReadFindsMissingOrDamaged() throws IOException {
+    void readOfMissingOrCorruptFileTriggersRepairOnLeaderAndFollower() throws IOException {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String leader = cluster.leader();
             String follower = cluster.followers().getFirst();
@@ -84,7 +84,7 @@ class ClusterHistoryRepairTest {
 
     @Test
     @Tag("nightly")
-    void appendsAreRefusedWhileNoQuorumIsAboveItsReserve() throws IOException {
+    void appendsAreRejectedWhileMajorityIsBelowDiskReserve() throws IOException {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String follower = cluster.followers().getFirst();
@@ -103,7 +103,7 @@ class ClusterHistoryRepairTest {
 
     @Test
     @Tag("nightly")
-    void survivorOfALostQuorumKeepsItsHistoryAndPassesItOn() throws Exception {
+    void quorumRecoveryKeepsHistoryAndReplicatesItToNewMember() throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String survivor = cluster.followers().getFirst();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server that starts to write seals what its predecessor has left, without a further append. */
+/** Tests that a promoted server seals the events that its predecessor left unsealed, without a further append. */
 @Timeout(120)
 class SealingFailoverTest {
     private static final String LARGE = "x".repeat(200_000);
@@ -36,7 +36,7 @@ class SealingFailoverTest {
     }
 
     @Test
-    void promotedReplicaSeals() throws IOException {
+    void promotedReplicaSealsPendingEventsIntoHistoryFiles() throws IOException {
         try (var primary = TestServer.restarting(folder.resolve("one"));
                 var replica = TestServer.restarting(folder.resolve("two"), "replication.follow=" + primary.address())) {
             replica.awaitCopyOf(primary);
@@ -57,7 +57,7 @@ class SealingFailoverTest {
 
     @Test
     @Tag("nightly")
-    void nextLeaderSealsOnAllMembers() throws Exception {
+    void newLeaderSealsPendingEventsOnAllMembers() throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String first = cluster.leader();
             Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.HISTORY));

@@ -30,7 +30,7 @@ final class BootstrapFromBackupTest {
     Path folder;
 
     @Test
-    void itGivesNoOffsetASecondTime() throws IOException {
+    void clusterRestoredFromBackupDoesNotReuseStreamOffsets() throws IOException {
         var _ = publish("single");
         BackupCreator.create(folder.resolve("single"), new DiskFileStore(), folder.resolve("backup"));
         long lost = publish("single");

@@ -72,7 +72,7 @@ class ClusterBadDiskTest {
     }
 
     @Test
-    void slowLeaderHandsOverWithoutAReloadWhileAllStayReady() throws Exception {
+    void leaderWithSlowDiskTransfersLeadershipWhileAllMembersStayReady() throws Exception {
         SynapServer before = cluster.member(leader).instance();
         try (var _ = new SlowRaftDisk(cluster, List.of(leader), 700)) {
             Eventually.untilAskingRarely(() -> {
@@ -90,7 +90,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void slowLeaderCanBeDrainedBeforeItNoticesItsDisk() throws Exception {
+    void leaderCanBeDrainedBeforeSlowDiskIsDetected() throws Exception {
         try (var _ = new SlowRaftDisk(cluster, List.of(leader), 1_200)) {
             cluster.administer("drain", "{'node':'" + leader + "'}");
 
@@ -100,7 +100,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void hungLeaderIsReplacedAndLosesNothing() throws Exception {
+    void leaderWithHungDiskIsReplacedWithoutDataLoss() throws Exception {
         assertThat(redis(leader, "INCR", "count")).isEqualTo("1");
         long term = term();
         var sessions = cluster.tracker(leader).sessionClient();
@@ -118,7 +118,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void equallySlowMembersServeAllTransportsInOneTerm() throws Exception {
+    void equallySlowDisksKeepAllTransportsWorkingWithoutElection() throws Exception {
         long term = term();
         String follower = followers.getFirst();
         try (var _ = new SlowRaftDisk(cluster, VOTERS, 1_500)) {
@@ -133,7 +133,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void leaderIsNotReadyButStaysWhileAllDisksHang() throws Exception {
+    void leaderIsUnreadyButKeepsLeadershipWhileAllDisksHang() throws Exception {
         long term = term();
         try (var _ = new SlowRaftDisk(cluster, VOTERS, SlowRaftDisk.HUNG_MILLIS)) {
             awaitNotReady(leader, "cannot commit");
@@ -144,7 +144,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void hungFollowerStopsNoWriteAndIsNotReady() throws Exception {
+    void followerWithHungDiskIsUnreadyAndDoesNotBlockWrites() throws Exception {
         try (var _ = new SlowRaftDisk(cluster, followers.subList(0, 1), SlowRaftDisk.HUNG_MILLIS)) {
             assertThat(redis(followers.getLast(), "INCR", "count")).isEqualTo("1");
             awaitNotReady(followers.getFirst(), "its disk");
@@ -156,7 +156,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void leaderBelowItsReserveHandsOverAndIsNoTargetOfDrains() throws Exception {
+    void leaderBelowDiskReserveTransfersLeadershipAndIsSkippedByDrains() throws Exception {
         Objects.requireNonNull(cluster.node(leader).history().store())
                 .setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         Eventually.until(() -> !cluster.node(leader).history().hasDiskSpace());

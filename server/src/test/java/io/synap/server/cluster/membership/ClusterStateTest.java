@@ -45,7 +45,7 @@ class ClusterStateTest {
     }
 
     @Test
-    void whatIsSetThroughOneMemberHoldsOnAll() throws Exception {
+    void settingsAndTokensReplicateFromAnyMemberToAllMembers() throws Exception {
         for (int i = 0; i <= VOTERS; i++) {
             nodes.add("n" + i + "@127.0.0.1:" + TestPorts.free());
         }

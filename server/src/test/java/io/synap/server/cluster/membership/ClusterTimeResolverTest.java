@@ -28,7 +28,7 @@ final class ClusterTimeResolverTest {
             true,
             kept -> {});
 
-    /** Each of the others knows the hour, guesses it, or is unreachable. */
+    /** Resolves the time from the other members, each of which knows the hour, guesses it, or is unreachable. */
     private void learn(String... others) throws IOException {
         ClusterTimeResolver.resolve(
                 clock,
@@ -61,12 +61,12 @@ final class ClusterTimeResolverTest {
     }
 
     @Test
-    void aGuessDoesNotCountWithoutAMajority() {
+    void resolvingTimeFailsWithoutReachableMajority() {
         assertThatThrownBy(() -> learn("away", "away")).hasMessageContaining("no majority answers");
     }
 
     @Test
-    void aMemberThatHasHeardALeaderKeepsItsTime() throws IOException {
+    void memberKeepsTimeReceivedFromFormerLeader() throws IOException {
         clock.follow(new ClusterTime(11 * HOUR, 0, 0), 0);
 
         learn("knows 9", "away");

@@ -95,7 +95,7 @@ class ClusterTimeTest {
     }
 
     @Test
-    void theTimeGoesOnWhoeverLeads() throws Exception {
+    void clusterTimeStaysContinuousAcrossLeadersWithSkewedClocks() throws Exception {
         TestServer leader = awaitLeader();
         long written;
         long published;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CutOffMemberAdminTest {
 
     @Test
-    void storedAccountsAdministerItOnlyFromItsMachine(@TempDir Path folder) throws Exception {
+    void leaderlessMemberAcceptsStoredAdminAccountsOnlyFromLocalhost(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String member = cluster.followers().getFirst();
             String key = cluster.call(

@@ -11,7 +11,7 @@ class DiskHandoverPolicyTest {
     private final DiskHandoverPolicy policy = new DiskHandoverPolicy(nanos::get);
 
     @Test
-    void attemptIsRepeatedAfterAPause() {
+    void leadershipTransferIsRetriedAfterBackoff() {
         assertThat(policy.nextAttempt(false, false, false)).isNull();
         assertThat(policy.nextAttempt(true, false, true)).isEqualTo(Reason.SLOW_DISK);
         assertThat(policy.nextAttempt(true, false, true)).isNull();
@@ -21,7 +21,7 @@ class DiskHandoverPolicyTest {
     }
 
     @Test
-    void fullLeaderAcceptsAnySuccessorOnlyOnceAMinute() {
+    void leaderWithFullDiskAcceptsAnySuccessorOnlyOncePerMinute() {
         assertThat(policy.nextAttempt(false, true, false)).isEqualTo(Reason.DISK_FULL);
 
         nanos.addAndGet(DiskHandoverPolicy.RETRY_NANOS);

@@ -58,7 +58,7 @@ final class ForeignSpareTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void itNeitherVotesNorServesReads(boolean formerClusterRuns) throws IOException {
+    void spareWithDataOfOtherClusterNeitherVotesNorServesReads(boolean formerClusterRuns) throws IOException {
         try (TestServer present = start("b", false, leader)) {
             try (TestServer former = start("a", false, formerLeader)) {
                 write(former, 2_000, "former");
@@ -77,7 +77,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void itDoesNotPassForAVoterWhileThereIsNoLeader() throws IOException {
+    void spareWithDataOfOtherClusterDoesNotBecomeVoterWithoutLeader() throws IOException {
         try (TestServer former = start("a", false, formerLeader)) {
             write(former, 2_000, "former");
             try (TestServer copy = start("s", true, formerLeader, spare)) {
@@ -143,7 +143,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void aFullSyncThatOutlastsARecoveryEndsAtAnIndexOfTheRecoveredCluster() throws IOException {
+    void fullSyncSpanningQuorumRecoveryEndsAtIndexOfRecoveredCluster() throws IOException {
         try (TestServer former = start("b", false, leader)) {
             for (int i = 0; i < 300; i++) {
                 write(former, 1, "former");
@@ -174,7 +174,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void aVoterKeepsItsAppliedIndexIfTheOnlyOtherMemberHasAnEarlierOne() throws IOException {
+    void voterKeepsAppliedIndexIfOnlyPeerHasLowerIndex() throws IOException {
         try (TestServer first = start("b", false, leader)) {
             write(first, 1, "early");
         }

@@ -24,7 +24,7 @@ class FormerLeaseWaitTest {
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     @Test
-    void electedMemberServesOnlyAfterTheFormerLease(@TempDir Path folder) throws Exception {
+    void newLeaderServesOnlyAfterFormerLeaderLeaseExpires(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String leader = cluster.leader();
             List<String> followers = cluster.followers();

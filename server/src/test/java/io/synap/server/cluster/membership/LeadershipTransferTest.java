@@ -151,7 +151,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(3)
-    void drainThatALongScriptBlocksIsRefusedAndDoesNotHappenLater() throws Exception {
+    void drainBlockedByRunningScriptIsRejectedAndNotDeferred() throws Exception {
         String leader = awaitLeader();
         try (RespClient script = connect(leader)) {
             script.send("EVAL", "while true do end", "1", "key");
@@ -170,7 +170,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(4)
-    void memberWithLessMemoryEvictsNothing() throws Exception {
+    void leaderWithSmallerMaxmemoryRejectsWritesInsteadOfEvicting() throws Exception {
         String large = awaitLeader();
         for (int i = 0; i < 20; i++) {
             call(large, "SETRANGE large:" + i + " 1000000 x");
@@ -199,7 +199,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(5)
-    void fullCacheChangesItsLeaderAndStillEvicts() throws Exception {
+    void evictionContinuesAfterLeaderChangeAtMemoryLimit() throws Exception {
         for (String name : VOTERS) {
             call(name, "CONFIG SET maxmemory 16mb");
         }

@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Lists of members with which no server starts. */
+/** Tests that invalid member lists prevent startup. */
 final class MemberListTest {
     @ParameterizedTest
     @CsvSource(
@@ -19,7 +19,7 @@ final class MemberListTest {
                 "[n1@127.0.0.1:1,n2@127.0.0.1:1] | two members have the same name or address; give each its own",
                 "[n2@127.0.0.1:1,n3@127.0.0.1:2] | no member has the name n1, which is that of cluster.node; add it"
             })
-    void aWrongListIsRefusedWithWhatToDo(String nodes, String message) {
+    void invalidMemberListIsRejectedWithActionableMessage(String nodes, String message) {
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("cluster.enabled=true", "cluster.node=n1", "cluster.nodes=" + nodes));
         assertThatThrownBy(() -> SynapServer.check(config)).hasMessageContaining("cluster.nodes: " + message);

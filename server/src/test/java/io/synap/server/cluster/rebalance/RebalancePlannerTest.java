@@ -61,7 +61,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void emptyClusterIsDividedByCountInRanges() {
+    void emptyClusterIsSplitIntoEqualContiguousShardRanges() {
         RebalancePlan plan = plan(groups(2), shards(_ -> 1, index -> index == 7 ? 20_000 : 0));
         assertThat(plan.moves())
                 .extracting(Move::shard)
@@ -79,14 +79,14 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void bytesDecideAndNotTheNumberOfShards() {
+    void planBalancesBytesRatherThanShardCount() {
         RebalancePlan plan = plan(groups(2), shards(index -> 1 + index / 32, index -> index < 2 ? 31 * MB : MB));
         assertThat(plan.moves()).extracting(Move::shard).containsExactly(1);
         assertThat(plan.shares()).extracting(GroupShare::plannedBytes).containsExactly(61 * MB, 63 * MB);
     }
 
     @Test
-    void shardThatIsLargerThanAllOthersStaysAndCountsAsEven() {
+    void dominantShardIsNotMovedAndPlanCountsAsBalanced() {
         RebalancePlan plan = plan(groups(3), shards(_ -> 1, index -> index == 0 ? 1000 * MB : 10));
         assertThat(plan.moves()).noneMatch(move -> move.shard() == 0);
         assertThat(plan.shares()).extracting(GroupShare::plannedShards).containsExactly(22, 21, 21);
@@ -103,7 +103,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void leavingGroupGivesEverythingAwayAndGetsNothing() {
+    void allShardsMoveOffLeavingGroup() {
         for (long bytes : new long[] {0, MB}) {
             RebalancePlan plan = plan(groups(3), shards(index -> index < 30 ? 1 : index < 34 ? 2 : 3, _ -> bytes), 2);
             assertThat(plan.moves()).hasSize(4).allMatch(move -> move.from() == 2);
@@ -112,7 +112,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void othersMoveInsteadOfPinnedShards() {
+    void planMovesOnlyUnpinnedShards() {
         RebalancePlan few = plan(groups(2), shards(index -> new Shard(index, 1, MB, index >= 10, 0)));
         assertThat(few.moves()).hasSize(10);
         assertThat(few.obstacles()).singleElement().asString().contains("group 1 has shards that cannot migrate");
@@ -123,7 +123,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void targetKeepsATenthOfItsMemoryUnlessTheSourceLeaves() {
+    void targetKeepsTenPercentMemoryFreeUnlessSourceIsLeaving() {
         List<Group> groups = List.of(new Group(1, LEVEL, 64 * MB, 0, 0), new Group(2, LEVEL, 0, 20 * MB + 1, 0));
         RebalancePlan plan = plan(groups, shards(_ -> 1, _ -> MB));
         assertThat(plan.moves()).hasSize(18);
@@ -132,7 +132,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void historyCountsASixteenthAndNeedsDiskSpace() {
+    void historyBytesWeighOneSixteenthAndRequireTargetDiskSpace() {
         List<Shard> shards = shards(index -> new Shard(index, 1 + index / 32, MB, false, index < 32 ? 32 * MB : 0));
         Group source = new Group(1, LEVEL, 0, 0, 0);
         RebalancePlan plan = plan(List.of(source, new Group(2, LEVEL, 0, 0, 1024 * MB)), shards);
@@ -145,7 +145,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void groupWithALowerFeatureLevelGivesShardsAndGetsNone() {
+    void groupWithLowerFeatureLevelCanBeSourceButNotTarget() {
         List<Group> groups = List.of(new Group(1, LEVEL, 0, 0, 0), new Group(2, 3, 0, 0, 0));
         assertThat(plan(groups, shards(_ -> 2, _ -> MB)).moves()).hasSize(32);
         RebalancePlan plan = plan(groups, shards(_ -> 1, _ -> MB));
@@ -161,7 +161,7 @@ class RebalancePlannerTest {
     /** The largest shard has up to 55 times the size of the smallest. */
     @ParameterizedTest(name = "-Dsynap.seed={0}")
     @MethodSource("seeds")
-    void skewedShardsEndWithinATenthAndADriftMovesNothing(long seed) {
+    void skewedShardsBalanceWithinTenPercentAndSmallDriftCausesNoMoves(long seed) {
         Random random = new Random(seed);
         for (int round = 0; round < CASES; round++) {
             List<Group> groups = groups(2 + random.nextInt(3));
@@ -190,7 +190,7 @@ class RebalancePlannerTest {
 
     @ParameterizedTest(name = "-Dsynap.seed={0}")
     @MethodSource("seeds")
-    void everyPlanKeepsTheConstraintsAndIsFinal(long seed) {
+    void randomPlansSatisfyConstraintsAndNeedNoSecondRebalance(long seed) {
         Random random = new Random(seed);
         for (int round = 0; round < CASES; round++) {
             String name = "seed " + seed + ", round " + round;

@@ -88,7 +88,7 @@ class RebalanceTest {
 
     @Test
     @Order(1)
-    void singleGroupIsEven() {
+    void rebalanceOfSingleGroupMovesNoShards() {
         assertThat(cli(1, "rebalance --status")).isEqualTo("the cluster has not been rebalanced\n");
         assertThat(cli(1, "rebalance")).isEqualTo("moved shards: 0\n");
         assertThat(cli(1, "rebalance --without 1")).contains("but not all", "exit 2");
@@ -101,7 +101,7 @@ class RebalanceTest {
 
     @Test
     @Order(2)
-    void groupsThatJoinGetTheirBytesWhileClientsWriteAndSubscribe() throws Exception {
+    void joiningGroupsReceiveShardsWhileClientsWriteAndSubscribe() throws Exception {
         groups.command(1, "stream.create", "{'room':'pinned'}");
         groups.command(1, "group.create", "{'group_id':'readers','room':'pinned'}");
         AtomicBoolean isOver = new AtomicBoolean();
@@ -183,7 +183,7 @@ class RebalanceTest {
 
     @Test
     @Order(3)
-    void dryRunShowsThePlanAndWhatIsPinned() {
+    void dryRunPrintsPlanAndPinnedShardsWithoutMoving() {
         List<JsonNode> before = listed("shards");
         JsonNode last = status();
 
@@ -212,7 +212,7 @@ class RebalanceTest {
     /** The planner cannot know of a level that is still being committed. */
     @Test
     @Order(5)
-    void shardWhoseMigrationIsRefusedStays() {
+    void rejectedMigrationIsReportedAndShardStaysOnSource() {
         int shard = listed("shards").get(1).get(0).asInt();
         groups.json(1, "POST", "/cluster/move", "{'shard':" + shard + ",'group':3}");
         groups.node(3).featureLevel().confirm(FeatureLevel.MAX + 1);
@@ -228,7 +228,7 @@ class RebalanceTest {
 
     @Test
     @Order(6)
-    void rebalanceSaysWhatItWaitsForAndCanBeCancelled() {
+    void blockedRebalanceReportsReasonAndCanBeCancelled() {
         ShardSizeGate gate = new ShardSizeGate(groups.node(3));
         JsonNode started = groups.json(3, "POST", "/cluster/rebalance", "{'without':[3]}");
         assertThat(started.path("state").asText()).isEqualTo("running");
@@ -244,7 +244,7 @@ class RebalanceTest {
 
     @Test
     @Order(7)
-    void nothingMovesWhileAGroupIsDownUntilItIsRemoved() {
+    void rebalanceIsRejectedUntilUnreachableGroupIsRemoved() {
         groups.stop(3);
         assertThat(cli(1, "rebalance")).isEqualTo("group 3 has no leader; nothing was moved\nexit 1\n");
         assertThat(groups.post(1, "/cluster/rebalance", "{}")).startsWith("409").contains("group 3 has no leader");

@@ -32,7 +32,7 @@ class ReplicaDeadlinesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {100, -100})
-    void aClockSkewShiftsNothingAlsoAfterAPromotionAndARestart(long skewMillis) throws Exception {
+    void clockSkewDoesNotShiftTimestampsEvenAfterPromotionAndRestart(long skewMillis) throws Exception {
         List<String> expected;
         try (TestServer primary = primary(skewMillis);
                 TestServer replica = replicaOf(primary)) {
@@ -47,7 +47,7 @@ class ReplicaDeadlinesTest {
     }
 
     @Test
-    void aPromotionKeepsDurationsIfTheClocksAreFarApart() throws Exception {
+    void promotionPreservesRemainingTtlDespiteLargeClockSkew() throws Exception {
         try (TestServer primary = primary(HOUR);
                 TestServer replica = replicaOf(primary)) {
             assertThat(times(replica)).isEqualTo(times(primary));
@@ -58,7 +58,7 @@ class ReplicaDeadlinesTest {
         }
     }
 
-    /** Its clock was set by an hour since its first start. */
+    /** Starts a primary whose system clock was changed by an hour since its first start. */
     private TestServer primary(long skewMillis) throws IOException {
         Path data = Files.createDirectories(folder.resolve("one"));
         new PersistedClock("", 0, -HOUR).write(new DiskFileStore(), data);

@@ -94,7 +94,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void aServerThatFollowsAnotherDeletesItsOwnFiles() throws IOException {
+    void serverTurnedReplicaDeletesItsFormerHistoryFiles() throws IOException {
         try (var replica = TestServer.restarting(replicaData)) {
             new SealedRoom("own", replica::redis).append(replica::redis, 2);
             var _ = awaitSameFiles(1, replicaData);
@@ -111,7 +111,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void aReplicaRepairsAtItsStartWithoutARead() throws IOException {
+    void replicaRefetchesMissingHistoryFilesOnStartup() throws IOException {
         replicaOf(primary, replicaData).close();
         for (String file : SealedRoom.files(replicaData)) {
             Files.delete(SealedRoom.file(replicaData, file));
@@ -125,7 +125,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void aReplicaFetchesTheResultOfAResealWhoseSourceItLacks() throws IOException {
+    void replicaFetchesResealedFileIfSourceFileIsMissing() throws IOException {
         try (var replica = replicaOf(primary, replicaData)) {
             List<String> sources = awaitSameFiles(3, primaryData, replicaData);
             for (String file : sources) {
@@ -161,7 +161,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void aReadFailsWithTheNameOfTheFileUntilThePrimaryReturns() throws IOException {
+    void readOfCorruptFileFailsWithFileNameUntilPrimaryReturns() throws IOException {
         String address = primary.address();
         try (var replica = replicaOf(primary, replicaData)) {
             String file = awaitSameFiles(3, primaryData, replicaData).getFirst();

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What administrators do with replicas, and what they do wrong. */
+/** Tests replica administration, including operator mistakes. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ReplicationServerTest {
@@ -77,7 +77,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aServerFollowsAnotherAndReplacesIt() {
+    void replicaIsPromotedAndFormerPrimaryBecomesItsReplica() {
         assertThat(follow(two, one.address()).toString()).isEqualTo("{\"role\":\"replica\",\"changed\":true}");
         two.awaitCopyOf(one);
         assertThat(two.redis("GET", "a")).isEqualTo("1");
@@ -105,7 +105,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aReplicaThatWasPromotedByMistakeReturnsByCommand() {
+    void promotedReplicaRejoinsWithReplicaofAndDiscardsItsWrites() {
         followWithRedis();
         assertThat(two.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
         assertThat(two.redis("SET", "mistake", "x")).isEqualTo("OK");
@@ -166,7 +166,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void redisCommandsDescribeBothSides() {
+    void roleAndInfoReplicationDescribePrimaryAndReplica() {
         String port = Integer.toString(one.respPort());
         followWithRedis();
         assertThat(two.redis("ROLE")).isEqualTo(List.of("slave", "127.0.0.1", (long) one.respPort(), "connected", 1L));
@@ -249,7 +249,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void whatCannotBeFollowedChangesNothing() throws IOException {
+    void invalidReplicaofTargetIsRejectedAndServerStaysPrimary() throws IOException {
         followWithRedis();
         assertThat(follow(one, one.address()).path("code").asText()).isEqualTo("CANNOT_FOLLOW");
         assertThat(refusal(one, one.address())).endsWith("cannot be followed: it is this server itself");
@@ -292,7 +292,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void commandsAtTheSameTimeDoNotDisturbEachOther() throws Exception {
+    void concurrentReplicaofCommandsCauseNoInternalError() throws Exception {
         List<String> hosts = List.of("127.0.0.1", "localhost", "127.0.0.1", "localhost", "127.0.0.1", "localhost");
         String port = one.address().replaceFirst(".*:", "");
         try (ExecutorService clients = Executors.newFixedThreadPool(hosts.size())) {
@@ -309,7 +309,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aServerStartsWithoutItsPortForReplicas() throws IOException {
+    void serverStartsEvenIfReplicationPortIsInUse() throws IOException {
         String taken = one.address().replaceFirst(".*:", "");
         try (TestServer third = TestServer.restarting(folder.resolve("third"), "replication.port=" + taken)) {
             assertThat(third.redis("SET", "a", "1")).isEqualTo("OK");
@@ -318,7 +318,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aPrimaryThatStopsLetsItsReplicaCatchUp() throws IOException {
+    void primaryShutdownWaitsForReplicaToCatchUp() throws IOException {
         one.close();
         one = TestServer.restarting(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
         followWithRedis();
@@ -334,7 +334,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void noWriteIsAcknowledgedAfterTheCommandToFollow() throws IOException {
+    void writePipelinedAfterReplicaofIsNotAcknowledged() throws IOException {
         try (RespClient client = new RespClient(two.respPort())) {
             client.send("REPLICAOF", "127.0.0.1", Integer.toString(one.respPort()));
             client.send("SET", "lost", "x");
@@ -347,7 +347,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aServerWithAccountsOrWithoutALogSaysWhyItRefusesReplicas() throws IOException {
+    void replicaRejectionExplainsMissingSecretOrDisabledPersistence() throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
         try (TestServer guarded = TestServer.restarting(folder.resolve("guarded"), "auth.admin_key_file=" + key);
                 RespClient administrator = new RespClient(guarded.respPort());
@@ -374,7 +374,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void otherDataIsOnlyReplacedOnRequest() {
+    void existingDataIsOverwrittenOnlyWithReplaceOption() {
         two.redis("SET", "own", "x");
         assertThat(refusal(two, one.address())).contains("1 operations of its own", "--replace");
         assertThat(two.redis("GET", "own")).isEqualTo("x");
@@ -386,7 +386,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aServerWithoutItsDataCannotBecomeAPrimary() throws IOException {
+    void replicaCannotBePromotedBeforeInitialFullSync() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 TestServer empty = TestServer.restarting(
                         folder.resolve("empty"), "replication.follow=127.0.0.1:" + silent.getLocalPort())) {

@@ -92,7 +92,7 @@ class ReplicationTlsTest {
     }
 
     @Test
-    void aReplicaShowsItsCertificateIfThePrimaryAsks() throws Exception {
+    void replicaPresentsClientCertificateForMutualTls() throws Exception {
         try (TestServer primary = start(
                         "primary",
                         authority,

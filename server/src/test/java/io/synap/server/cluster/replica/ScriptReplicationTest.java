@@ -23,7 +23,7 @@ class ScriptReplicationTest {
     Path folder;
 
     @Test
-    void replicaAndRestartHaveEffectsAndLibraries() throws Exception {
+    void scriptEffectsAndFunctionLibrariesAreReplicatedAndPersisted() throws Exception {
         Object random;
         try (TestServer primary =
                         TestServer.restarting(folder.resolve("one"), SMALL_FILES, "scripts.time_millis_max=1000");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log and a replica have all of a transaction, or nothing of it. */
+/** Tests that transactions are atomic in the WAL and on replicas. */
 @Timeout(120)
 @Tag("ci")
 class TransactionReplicationTest {
@@ -45,7 +45,7 @@ class TransactionReplicationTest {
     }
 
     @Test
-    void transactionWhoseEndIsTornOffIsLostAsAWhole() throws IOException {
+    void tornTransactionIsDiscardedEntirelyOnRecovery() throws IOException {
         Path torn = Files.createDirectory(folder.resolve("torn"));
         try (TestServer server =
                         TestServer.restarting(folder.resolve("first"), SMALL_FILES, "persistence.fsync=always");
@@ -71,7 +71,7 @@ class TransactionReplicationTest {
     }
 
     @Test
-    void serverThatStopsLetsAScriptFinishItsWrites() throws IOException {
+    void shutdownWaitsForRunningScriptToFinishItsWrites() throws IOException {
         try (TestServer server = TestServer.restarting(folder, SMALL_FILES);
                 RespClient writer = new RespClient(server.respPort())) {
             writer.send(
@@ -99,7 +99,7 @@ class TransactionReplicationTest {
     }
 
     @Test
-    void replicaShowsWholeTransactionsAndTellsItsClients() throws Exception {
+    void replicaAppliesTransactionsAtomicallyAndInvalidatesClientCaches() throws Exception {
         try (TestServer primary = TestServer.restarting(folder.resolve("one"), SMALL_FILES);
                 TestServer replica = TestServer.restarting(folder.resolve("two"), SMALL_FILES)) {
             primary.redis("MSET", "a", "0", "b", "0");

@@ -58,8 +58,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What has no single shard looks the same from both groups. Group 2 serves the names with {far}. The tests that create
- * accounts and stop servers come last.
+ * Tests that cluster-wide commands give the same result on both groups. Group 2 serves the names with {far}. The tests
+ * that create accounts and stop servers run last.
  */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -105,7 +105,7 @@ class ClusterWideCommandsTest {
         return array.stream().map(String::valueOf).toList();
     }
 
-    /** A field of the elements of all pages. */
+    /** Collects one field from the elements of all pages. */
     private static List<String> pages(int group, String path, String field) {
         List<String> all = new ArrayList<>();
         for (String cursor = ""; cursor != null; ) {
@@ -134,7 +134,6 @@ class ClusterWideCommandsTest {
         return SynapClient.connect("127.0.0.1:" + groups.httpPort(group));
     }
 
-    /** DBSIZE also counts the rooms that other tests create. */
     @Test
     void aMemberReportsTheMembersOfAnotherGroup() {
         JsonObject status = json(groups.request(1, "GET", "/cluster?group=2", ""));
@@ -198,7 +197,7 @@ class ClusterWideCommandsTest {
 
     /** An RPC that has timed out can arrive after its retry was answered. */
     @Test
-    void aLateAttemptOfAFlushKeepsLaterWrites() throws Exception {
+    void staleFlushAttemptDoesNotDeleteNewerWrites() throws Exception {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         IntFunction<byte[]> attempt =
                 number -> ByteBuffer.allocate(12).putLong(42).putInt(number).array();
@@ -214,7 +213,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void aLateAttemptToChangeASettingKeepsALaterChange() throws Exception {
+    void staleConfigSetAttemptDoesNotOverwriteNewerValue() throws Exception {
         sendTimeoutSetting("700", 2);
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
         assertThat(groups.call(2, "CONFIG", "SET", "timeout", "0")).isEqualTo("OK");
@@ -246,7 +245,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void aRememberedNoOpAndAFenceMigrateWithTheirShard() {
+    void retryDeduplicationStateMigratesWithShard() {
         Eventually.until(() -> groups.node(1).featureLevel().allows(FeatureLevel.REMEMBERED_NO_OPS));
         String delete = "'command':'kv.del','number':1,'session':'" + "1".repeat(32) + "'";
         String expire = "'command':'kv.getex','retry_id':'" + "2".repeat(32) + "'";
@@ -286,7 +285,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void listsHaveTheNamesOfBothGroups() {
+    void listCommandsMergeResultsOfBothGroups() {
         List<String> names = List.of("{far}1", "{far}2", "{near}1");
         for (String name : names) {
             command(1, "queue.create", "{'queue':'" + name + "'}");
@@ -327,7 +326,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void aTraceSaysThatAnotherGroupHasRoomsAndQueues() {
+    void traceIsMarkedIncompleteIfOtherGroupHasRoomsOrQueues() {
         List<String> near = List.of("a", "b", "c", "d", "e", "f");
         for (String room : near) {
             groups.call(1, "XADD", "trace-" + room, "*", "event", "e", "correlation_id", "tx", "headers", "no object");
@@ -467,7 +466,7 @@ class ClusterWideCommandsTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
-    void groupThatLetsEverybodyInServesNobody(@TempDir Path empty) throws IOException {
+    void groupWithAuthDisabledRejectsClientsInAuthenticatedCluster(@TempDir Path empty) throws IOException {
         groups.authorize(ADMIN);
         groups.stop(2);
         groups.start(2, "auth.enabled=false");
@@ -489,7 +488,7 @@ class ClusterWideCommandsTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void messagesForAGroupThatIsAwayAreDroppedAndCounted() throws IOException {
+    void pubSubMessagesForUnreachableGroupAreDroppedAndCounted() throws IOException {
         groups.stop(2);
         String large = "x".repeat(1 << 20);
         try (RespClient client = groups.connect(1)) {
@@ -532,7 +531,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void theStepsOfAJobShareOneTimeout() {
+    void scatterGatherStepsShareOneTimeout() {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         AtomicInteger attempts = new AtomicInteger();
         for (int group = 1; group <= 2; group++) {

@@ -107,7 +107,7 @@ class GroupCopyGuardTest {
     }
 
     @Test
-    void copyOfTheFirstGroupChangesNothingAndServesAfterATakeOver() throws Exception {
+    void restoredCopyOfFirstGroupIsIsolatedAndServesAfterTakeOver() throws Exception {
         assertThat(restore(1))
                 .allSatisfy(text -> assertThat(text)
                         .contains("only shard group 1, without group 2")
@@ -156,7 +156,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void copyThatHasStoppedWaitingStaysACopyWhenTheOtherGroupReturns() throws Exception {
+    void copyStaysIsolatedAfterTakeOverWhenOtherGroupReturns() throws Exception {
         restore(1);
         groups.stop(2);
         startCopy();
@@ -204,7 +204,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void standaloneCopyServesItsShardsAndNamesWhatItLacks() throws Exception {
+    void standaloneCopyServesOwnShardsAndRejectsKeysOfOtherGroups() throws Exception {
         groups.stop(2);
         BackupReport report =
                 BackupCreator.create(folder.resolve("group2"), new DiskFileStore(), folder.resolve("group" + COPY));
@@ -220,7 +220,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void groupsRejoinAtAnotherSpellingOfTheirAddresses() throws IOException {
+    void restoredGroupsRejoinUnderAliasesOfTheirAddresses() throws IOException {
         for (int group : List.of(1, 2)) {
             groups.stop(group);
             BackupCreator.create(
@@ -246,7 +246,7 @@ class GroupCopyGuardTest {
     @Test
     @Tag("nightly")
     @EnabledOnOs(OS.LINUX)
-    void memberStartsWhileItsAddressLeadsToAnotherMember() throws IOException {
+    void memberStartsWhileItsAddressResolvesToAnotherMember() throws IOException {
         groups.start(
                 COPY,
                 "grid.enabled=false",

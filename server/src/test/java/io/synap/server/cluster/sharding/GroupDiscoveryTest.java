@@ -128,7 +128,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void threeNodesWithANewNameBecomeAGroupWhichAFourthJoins() {
+    void threeNodesWithNewGroupNameFormGroupAndFourthJoins() {
         TestServer first = bootstrap("n1");
 
         Stream.of("m1", "m2", "m3")
@@ -144,7 +144,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void aSplitGridFormsOneGroupOfAName() {
+    void partitionedGridFormsOnlyOneGroupPerName() {
         bootstrap("n1");
         List<GroupDiscovery> left =
                 Stream.of("a1", "a2", "a3").map(name -> candidate(name, "east")).toList();
@@ -165,7 +165,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void aFoundedGroupServesNobodyUntilItIsAddedAndItsRemovalFreesTheName() throws IOException {
+    void bootstrappedGroupRejectsClientsUntilAddedAndRemovalFreesItsName() throws IOException {
         TestServer first = bootstrap("n1");
         grid.stop();
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
@@ -199,7 +199,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void emptyFoundersJoinTheClusterOfANodeThatTheirListLacks() {
+    void emptyBootstrapNodesJoinExistingClusterOfUnlistedNode() {
         TestServer survivor = bootstrap("s1");
 
         awaitWrite(startFounders("f1", "f2").getFirst(), "through a founder");
@@ -211,7 +211,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void foundersBootstrapWhileTheGridIsDown() {
+    void staticallyListedNodesBootstrapWhileGridIsDown() {
         grid.stop();
 
         awaitWrite(startFounders("f1", "f2", "f3").getFirst(), "value");
@@ -219,7 +219,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void aListedGroupWithANameServesNobodyUntilItIsAdded() {
+    void staticallyConfiguredNamedGroupRejectsClientsUntilAdded() {
         bootstrap("n1");
         grid.stop();
         TestServer founder = bootstrap("m1", "grid.group=east");
@@ -236,7 +236,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void anExistingClusterKeepsServingUnderAnyName() throws IOException {
+    void existingClusterKeepsServingUnderAnyGridGroupName() throws IOException {
         TestServer withoutGrid = bootstrap("m1", "grid.enabled=false");
         assertThat(withoutGrid.redis("SET", "key", "before")).isEqualTo("OK");
         assertThat(withoutGrid.redis("DEL", "key")).isEqualTo(1L);
@@ -267,7 +267,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void aNameIsNotFreeWhileTheRemovalOfItsGroupCanBeRolledBack() {
+    void groupNameStaysReservedWhileRemovalCanBeRolledBack() {
         TestServer first = bootstrap("n1");
         TestServer east = bootstrap("m1", "grid.group=east");
         Eventually.until(() -> ShardGroupNameClient.isRegistered(east.node()));
@@ -302,7 +302,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void nodesWithoutAClusterWaitAndSayWhy() {
+    void nodesThatFindNoClusterWaitAndReportReason() {
         GroupDiscovery alone = candidate("a1", "main");
         assertThat(outcome(alone)).contains("no other node was found; set grid.seeds");
         assertThat(outcome(candidate(new GridNode("x1", "main", address("x1")), "another")))
@@ -319,7 +319,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void aWrongEntryIsIgnoredAndTwoClustersOfOneNameAreRefused() {
+    void staleGridEntryIsIgnoredAndDuplicateClusterNameIsRejected() {
         var _ = grid.join(new GridNode("ghost", "main", address("ghost")));
         bootstrap("n1");
         GroupDiscovery node = candidate("n2", "main");
@@ -333,7 +333,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void settingsThatCannotWorkAreRefused() {
+    void invalidGridSettingsAreRejected() {
         Map.of(
                         "grid.host=0.0.0.0", "is not one address",
                         "grid.host=10.0.0.1", "cannot reach its Raft port",

@@ -60,7 +60,7 @@ class HistoryMigrationFailoverTest {
 
     /** The followers cannot fetch the files from the leader, because it stops as soon as the shard has moved. */
     @Test
-    void historySurvivesTheLeaderOfTheTarget() {
+    void migratedHistorySurvivesLossOfTargetLeader() {
         String leader = target.leader();
         List<MigrationProbe> followers =
                 target.followers().stream().map(this::probe).toList();
@@ -80,7 +80,7 @@ class HistoryMigrationFailoverTest {
     }
 
     @Test
-    void nextLeaderOfTheTargetHasTheHeldFiles() {
+    void retriedMigrationReusesFilesAfterTargetLeaderChange() {
         String leader = target.leader();
         probe(leader).beforePiece(() -> {
             throw MigrationProbe.refusal();
@@ -101,7 +101,7 @@ class HistoryMigrationFailoverTest {
     }
 
     @Test
-    void shardStaysWhileAVoterIsDown() throws IOException {
+    void migrationIsRejectedWhileTargetVoterIsDown() throws IOException {
         String down = target.followers().getFirst();
         target.stop(down);
 
@@ -120,7 +120,7 @@ class HistoryMigrationFailoverTest {
     }
 
     @Test
-    void leavingShardNeedsOnlyAMajority() {
+    void startedCutoverCompletesWithOnlyMajorityOfTarget() {
         AtomicBoolean refuses = new AtomicBoolean(true);
         probe(target.leader()).beforePiece(() -> {
             if (sourceState() == State.LEAVING && refuses.get()) {

@@ -34,7 +34,7 @@ class HistoryMigrationTest {
     private static final String ROOM = "orders";
     private static final String GROUP = "/streams/orders/groups/billing";
 
-    /** Such a file needs two chunks. */
+    /** A history file with this many events is transferred in two chunks. */
     private static final int RUN_EVENTS = 12;
 
     private final Map<String, Integer> appended = new ConcurrentHashMap<>();
@@ -54,7 +54,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("ci")
-    void roomMovesUnderAppendsWithItsCursorsAndDeadLetters() {
+    void roomMigratesWithGroupOffsetsAndDeadLettersDuringAppends() {
         createWithFiles(ROOM, 3);
         var _ = groups.json(1, "PUT", GROUP, "{'from':'first'}");
         String receipt = receive(1).get("receipt").asText();
@@ -79,7 +79,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void shardReturnsWithTheFilesThatItsGroupStillHasAndSurvivesARestart() throws IOException {
+    void migratingShardBackReusesRetainedFilesAndSurvivesRestart() throws IOException {
         createWithFiles(ROOM, 3);
         groups.move(ROOM, 2);
         AtomicInteger chunks = new AtomicInteger();
@@ -114,7 +114,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void roomThatIsRenamedIntoTheShardDuringTheMoveBringsItsFiles() {
+    void historyOfRoomRenamedIntoMigratingShardIsTransferred() {
         createWithFiles("other", 2);
         once(
                 probe(2)::beforePiece,
@@ -192,7 +192,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void shardWithADamagedFileStaysUntilThatIsDeleted() throws IOException {
+    void corruptHistoryFileBlocksMigrationUntilDeleted() throws IOException {
         sealFile(ROOM);
         Path file = MigrationProbe.files(folder.resolve("group1")).getFirst();
         sealFile(ROOM);
@@ -219,7 +219,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void shardStaysWhileOneOfItsFilesCannotBeWritten() throws IOException {
+    void unwritableHistoryFileBlocksMigration() throws IOException {
         Path obstacle = Files.createFile(folder.resolve("group1/history"));
         seal(ROOM);
 
@@ -233,7 +233,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void rebalanceShowsAndMovesTheFiles() {
+    void rebalanceReportsHistoryBytesAndMovesHistoryFiles() {
         createWithFiles(ROOM, 2);
         long diskBytes = probe(1).store().stats().diskBytes();
         JsonNode plan = groups.json(1, "POST", "/cluster/rebalance", "{'without':[1],'dry_run':true}");
@@ -274,7 +274,7 @@ class HistoryMigrationTest {
         groups.awaitKnown();
     }
 
-    /** It cannot be compressed. */
+    /** Returns an incompressible event payload. */
     private static String value(int number) {
         byte[] bytes = new byte[48 << 10];
         new Random(number).nextBytes(bytes);

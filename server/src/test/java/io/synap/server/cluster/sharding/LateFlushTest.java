@@ -23,7 +23,7 @@ class LateFlushTest {
     private static final String FLUSH = "flush keys";
 
     @Test
-    void flushThatHasTimedOutKeepsLaterWrites(@TempDir Path folder) throws IOException {
+    void timedOutFlushDoesNotDeleteLaterWrites(@TempDir Path folder) throws IOException {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             groups.move("{far}", 2);
             assertLateFlushIsRefused(groups);

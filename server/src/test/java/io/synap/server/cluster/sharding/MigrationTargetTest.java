@@ -82,7 +82,7 @@ final class MigrationTargetTest {
     }
 
     @Test
-    void shardThatItsSourceServesIsRefused() throws Exception {
+    void targetWithFullWalRejectsMigrationBeforeCutover() throws Exception {
         begin(false);
         capacity = LogCapacity.REMOVALS_ONLY;
         assertRefused(() -> chunk(THEN_NOTHING));
@@ -92,7 +92,7 @@ final class MigrationTargetTest {
     }
 
     @Test
-    void cutoverCompletes() throws Exception {
+    void cutoverCompletesDespiteFullWal() throws Exception {
         begin(false);
         chunk(THEN_LOAD);
         capacity = LogCapacity.REMOVALS_ONLY;
@@ -102,7 +102,7 @@ final class MigrationTargetTest {
     }
 
     @Test
-    void interruptedCutoverIsRepeated() throws Exception {
+    void interruptedCutoverCanBeRetriedDespiteFullWal() throws Exception {
         begin(false);
         capacity = LogCapacity.REMOVALS_ONLY;
         begin(true);
@@ -113,7 +113,7 @@ final class MigrationTargetTest {
 
     /** A group that was declared lost during a cutover has returned, and has not polled the others yet. */
     @Test
-    void leavingCopyOfAShardThatWasTakenOverIsKept() throws Exception {
+    void incomingMigrationDoesNotOverwriteLeavingCopyOfTakenOverShard() throws Exception {
         begin(false);
         chunk(THEN_SERVE);
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 3, 2);
@@ -137,7 +137,7 @@ final class MigrationTargetTest {
         begin(isLeaving, 0);
     }
 
-    /** As a version that sends no size of the heap. */
+    /** Begins the migration like an older version, which sends no heap size. */
     private void begin(boolean isLeaving, long moves) throws IOException, InterruptedException {
         Body response = target.begin(input(out -> {
             out.writeInt(SHARD);

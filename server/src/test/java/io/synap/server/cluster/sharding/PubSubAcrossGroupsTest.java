@@ -24,7 +24,7 @@ class PubSubAcrossGroupsTest {
     Path folder;
 
     @Test
-    void messagesCrossOnlyToSubscribers() throws Exception {
+    void messagesAreForwardedOnlyToGroupsWithSubscribers() throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             List<String> followers = cluster.followers();
             TestServer follower = cluster.member(followers.getFirst());

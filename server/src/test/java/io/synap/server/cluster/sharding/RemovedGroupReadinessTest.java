@@ -56,7 +56,7 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void copyOfAGroupWithoutShardsSaysThatItIsACopy(@TempDir Path folder) throws IOException {
+    void readinessOfRestoredGroupWithoutShardsReportsCopyState(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             restoreAsThirdNode(groups, folder, 2);
             groups.start(3, "cluster.keep_data=true");
@@ -69,7 +69,7 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void noMemberOfACopyIsReadyBeforeTheTakeOver(@TempDir Path folder) throws IOException {
+    void membersOfRestoredCopyAreUnreadyUntilTakeOver(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 4, null)) {
             restoreAsThirdNode(groups, folder, 1);
             try (var _ = startSecondMember(groups, folder, 4, false)) {

@@ -112,7 +112,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void takeOverGivesUpTheOtherGroupForGood() throws IOException {
+    void takeOverPermanentlyFencesLostGroup() throws IOException {
         restore(2, 2);
         assertThat(takeOver("\"lost\":[2]")).isEqualTo("200 {\"shards\":0}");
         assertThat(groups.call(1, "GETSET", "{left}key", "again")).isEqualTo("old");
@@ -159,7 +159,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void backupFromBeforeATakeOverRefusesItsOlderCopyUntilThatIsDiscarded() throws IOException {
+    void groupRestoredFromBeforeTakeOverRejectsStaleShardUntilDiscarded() throws IOException {
         restoreFolder("backup", "again");
         restore(3, 3);
         Eventually.untilAskingRarely(() -> takeOver("\"lost\":[3]").startsWith("200"));
@@ -192,7 +192,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void lostGroupKeepsAShardThatWasLeavingForTheGroupThatTookItOver() throws Exception {
+    void lostGroupKeepsDataOfMigratingShardThatTargetTookOver() throws Exception {
         int shard = TestCluster.shardOf("left");
         groups.move("{left}", 2);
         groups.stop(1);
@@ -220,7 +220,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void lostGroupKeepsAShardThatWasLeavingForAnotherLostGroup() throws Exception {
+    void lostGroupKeepsDataOfShardMigratingToAnotherLostGroup() throws Exception {
         int shard = TestCluster.shardOf("left");
         addThirdGroup();
         groups.move("{left}", 2);
@@ -247,19 +247,19 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void backupOfACutoverKeepsAShardThatHasReturnedSince() throws Exception {
+    void restoredMidCutoverBackupKeepsShardThatLaterMigratedBack() throws Exception {
         assertKeptForATakeOver(restoreCutover(1));
     }
 
     @Test
-    void backupOfACutoverKeepsAShardThatHasReturnedThroughAThirdGroup() throws Exception {
+    void restoredMidCutoverBackupKeepsShardThatMigratedBackViaThirdGroup() throws Exception {
         addThirdGroup();
 
         assertKeptForATakeOver(restoreCutover(3, 1));
     }
 
     @Test
-    void backupOfACutoverDropsAShardThatAThirdGroupHas() throws Exception {
+    void restoredMidCutoverBackupDropsShardOwnedByThirdGroup() throws Exception {
         addThirdGroup();
 
         Shard copy = restoreCutover(3);
@@ -270,7 +270,7 @@ class RestoredGroupFenceTest {
 
     /** As below feature level 7, the source cannot end the cutover itself. */
     @Test
-    void pollEndsACutoverOfAShardThatAThirdGroupHas() throws Exception {
+    void topologyPollEndsCutoverOfShardOwnedByThirdGroup() throws Exception {
         addThirdGroup();
         backUpCutover(3);
         groups.stop(2);
@@ -332,7 +332,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupThatIsDownKeepsItsShards() throws IOException {
+    void takeOverLeavesShardsWithGroupDeclaredDown() throws IOException {
         groups.move("{other}", 2);
         groups.call(2, "SET", "{other}key", "kept");
         restore(2, 2);
@@ -349,7 +349,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupThatWasAddedAfterTheBackupIsAwaited() throws IOException {
+    void restoredGroupWaitsForGroupAddedAfterBackup() throws IOException {
         restore(3, 3);
 
         Eventually.until(() -> groups.node(1).groups().others().contains(3)
@@ -362,7 +362,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupThatWasAddedAfterTheBackupReportsItself() throws IOException {
+    void groupAddedAfterBackupAnnouncesItselfToRestoredGroup() throws IOException {
         restore(3, 2);
 
         Eventually.until(() -> groups.node(1).groups().leader(3) != null);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When a member polls another group, for each schedule of hints. */
+/** Tests how often a member polls another group for different sequences of revision hints. */
 @Timeout(60)
 class ShardGroupHintsTest {
     private static final int GROUP = 2;
@@ -61,13 +61,13 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void missingHintsRestoreTheFullRateAfterThreeSeconds() {
+    void fullPollRateResumesAfterThreeSecondsWithoutHints() {
         assertThat(pollsInAMinute(() -> {})).isEqualTo(ROUNDS_PER_MINUTE - 4);
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(6);
     }
 
     @Test
-    void wrongHintsSkipNoPoll() {
+    void hintsWithMismatchedRevisionDoNotReducePolling() {
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 9))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
@@ -79,13 +79,13 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void repeatedHintsHideAChangeForAtMostTenSeconds() {
+    void staleHintsDelayChangeDetectionByAtMostTenSeconds() {
         revision = 9;
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 7))).isGreaterThanOrEqualTo(ROUNDS_PER_MINUTE - 20);
     }
 
     @Test
-    void repeatedHintCancelsNeitherAHintNorANotification() {
+    void staleHintDoesNotCancelPendingPoll() {
         hints.onHint(GROUP, 9);
         hints.onHint(GROUP, 7);
         assertThat(round()).isTrue();
@@ -97,7 +97,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void pollStaysDueUntilItIsCompleteAndNothingChangedMeanwhile() {
+    void pollStaysDueUntilCompletedWithoutConcurrentInvalidation() {
         PollSchedule accounts = hints.schedule(GROUP);
         assertThat(accounts.tryBegin()).isTrue();
         assertThat(accounts.tryBegin()).isTrue();
@@ -110,7 +110,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void revisionThatOnlyAPollFindsMakesTheOtherTasksDue() {
+    void revisionChangeFoundByOnePollerTriggersOtherPollers() {
         PollSchedule accounts = hints.schedule(GROUP);
         assertThat(accounts.tryBegin()).isTrue();
         accounts.complete();
@@ -122,7 +122,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void waitingPollerBeginsAtAHint() throws Exception {
+    void hintWithNewRevisionWakesWaitingPoller() throws Exception {
         FutureTask<Boolean> begun = new FutureTask<>(() -> {
             poller.begin();
             return true;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What clients see of a shard that moves. Each test uses a shard of its own, by the part in braces. */
+/** Tests shard migration from the client's view. Each test selects its own shard with a hash tag. */
 @Timeout(120)
 class ShardMigrationTest {
 
@@ -62,7 +62,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void toolsReachTheGroupThatHasTheShard() {
+    void mcpToolCallsAreRoutedToOwningGroup() {
         McpClient mcp = McpClient.at(groups.httpPort(1));
         groups.move("{mcp}", 2);
 
@@ -82,7 +82,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void patternsOfSortNeedTheSlotOfTheSortedKey() {
+    void sortPatternsMustHashToSlotOfSortedKey() {
         groups.move("{sort}", 2);
         try {
             groups.call(2, "RPUSH", "{sort}ids", "1");
@@ -128,7 +128,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void transactionRemovesNothingIfTheRoomOfItsEventIsInAnotherGroup() throws IOException {
+    void transactionPublishingToOtherGroupFailsWithoutSideEffects() throws IOException {
         try (RespClient client = groups.connect(1)) {
             client.call("RPUSH", "{stays}pending", "job");
             client.call("MULTI");
@@ -169,7 +169,7 @@ class ShardMigrationTest {
         EVAL #!lua~redis.call('get','A')~redis.call('get','B') 0                | keys that do not hash to the same slot
         EVAL #!lua_flags=allow-cross-slot-keys~return(redis.call('ttl','B')) 1 A | -2
         """)
-    void onlyClusterClientsNeedOneSlot(String commands, String reply) throws IOException {
+    void crossSlotErrorsWithinGroupApplyOnlyToClusterAwareClients(String commands, String reply) throws IOException {
         try (RespClient plain = groups.connect(1);
                 RespClient isClusterAware = groups.connect(1)) {
             isClusterAware.call("CLUSTER", "SLOTS");
@@ -188,7 +188,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void everyKindOfDataMovesAndReturns() {
+    void allDataTypesSurviveMigrationInBothDirections() {
         String large = "x".repeat(3 * ShardMigrationCommitter.CHUNK_BYTES_MAX);
         groups.call(1, "SET", "{a}key", "value", "EX", "1000");
         groups.call(1, "SET", "{a}large", large);
@@ -268,7 +268,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void repeatedRequestOfASessionIsNotExecutedInTheOtherGroup() {
+    void retriedSessionRequestIsDeduplicatedAfterMigration() {
         String command = "{\"command\":\"kv.incr\",\"session\":\"0123456789abcdef0123456789abcdef\",\"number\":1,"
                 + "\"payload\":{\"key\":\"{c1}count\"}}";
         assertThat(groups.post(1, "/command", command)).contains("\"value\":1,");
@@ -278,7 +278,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void commandOnKeysOfTwoGroupsChangesNothing() {
+    void crossGroupCommandFailsWithCrossSlotAndChangesNothing() {
         groups.call(1, "MSET", "{d}key", "1", "{e1}key", "2");
         groups.move("{d}", 2);
 
@@ -299,7 +299,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void waitingClientsFollowTheQueue() throws Exception {
+    void blockedReceiversAreRedirectedOrForwardedWhenQueueMigrates() throws Exception {
         int shard = TestCluster.shardOf("f1");
         groups.call(1, "QCREATE", "{f1}jobs");
         try (RespClient resp = groups.connect(1);
@@ -348,7 +348,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void exclusiveGroupOfARoomInAnotherShardKeepsBothAndATopicDoesNot() {
+    void consumerGroupOnRoomInOtherShardPinsBothShardsButTopicDoesNot() {
         String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\",\"partitions\":2}}";
         groups.call(1, "XADD", "spread/1", "*", "n", "1");
         assertThat(groups.post(1, "/consumer-groups/spread", "{\"room\":\"spread/1\"}"))
@@ -382,9 +382,9 @@ class ShardMigrationTest {
         }
     }
 
-    /** As if the leader had failed in the last step, before and after the other group has got everything. */
+    /** Simulates a leader failure during the cutover, both before and after the target has received all data. */
     @Test
-    void shardThatIsLeavingArrivesByItself() throws Exception {
+    void interruptedCutoverCompletesAutomatically() throws Exception {
         int shard = TestCluster.shardOf("j1");
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
@@ -403,9 +403,9 @@ class ShardMigrationTest {
         assertThat(groups.call(2, "GET", "{j1}key")).isEqualTo("after");
     }
 
-    /** As if the groups were restored from backups. */
+    /** Simulates groups that were restored from backups. */
     @Test
-    void groupWithEarlierDataDoesNotServeItAndLostShardsCanBeTakenOver() throws Exception {
+    void staleShardCopyIsNotServedAndUnownedShardCanBeTakenOver() throws Exception {
         int shard = TestCluster.shardOf("k1");
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         groups.move("{k1}", 2);
@@ -423,7 +423,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void keysAreFoundInSubcommandsAndAfterAnyGroupName() {
+    void movedRedirectFindsKeysOfSubcommandsAndXreadgroup() {
         groups.move("{l1}", 2);
         assertThat(groups.call(1, "OBJECT", "ENCODING", "{l1}key")).isEqualTo(moved("{l1}key", 2));
         assertThat(groups.call(1, "XREADGROUP", "GROUP", "streams", "c", "STREAMS", "{l1}room", ">"))
@@ -431,7 +431,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void clusterClientsAreToldBothGroups() {
+    void clusterSlotsAndInfoListBothGroups() {
         groups.move("{h1}", 2);
         int first = HashSlots.firstSlot(TestCluster.shardOf("h1"));
         for (int group = 1; group <= 2; group++) {
@@ -445,7 +445,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void mistakesOfAdministratorsAreRefused() {
+    void invalidMoveAddGroupAndRemoveGroupRequestsAreRejected() {
         groups.move("{i1}", 2);
         assertThat(groups.post(1, "/cluster/remove-group", "{\"group\":2}"))
                 .startsWith("409")
@@ -464,7 +464,7 @@ class ShardMigrationTest {
 
     /** An RPC server that is closed refuses a request in the same way as one whose threads are all busy. */
     @Test
-    void rpcWithoutAThreadDoesNotCountAsInFlight() {
+    void rpcRejectedByExecutorDoesNotCountAsInFlight() {
         DataNode node = groups.node(2);
         var present = node.groups().scatterGather();
         RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(2))), null);

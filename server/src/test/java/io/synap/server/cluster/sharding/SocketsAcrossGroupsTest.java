@@ -157,7 +157,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void requestForAShardThatHasJustReturnedWaitsForEarlierOnes() {
+    void requestsStayOrderedWhenShardMigratesBackToLocalGroup() {
         groups.move("{q}", 2);
         join(client.kv().set("{q}count", "0"));
         int shard = TestCluster.shardOf("q");
@@ -176,7 +176,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void commandsAboutASubscriptionFollowIt() throws Exception {
+    void subscriptionCommandsAreRoutedToGroupThatHostsSubscription() throws Exception {
         join(client.rooms().create("{b}room"));
         join(client.topics().create("{b}topic", 2));
         groups.move("{b}", 2);
@@ -209,7 +209,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void followerOfATopicContinuesInEachPartition() {
+    void topicSubscriberResumesEveryPartitionAfterMigration() {
         join(client.topics().create("{p}topic", 2));
         try (LiveItems<WireEvent> topic =
                 Live.items(client.events("topic.subscribe", Arguments.none().text("topic", "{p}topic")))) {
@@ -231,7 +231,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void consumerWithFullPrefetchIsToldAndCanStillAcknowledge() throws Exception {
+    void consumerAtPrefetchLimitIsNotifiedOfMigrationAndCanStillAck() throws Exception {
         join(client.queues().create("{c}jobs"));
         join(client.queues().publishAll("{c}jobs", List.of("one", "two")));
         try (JsonWebSocketClient socket = socket("/ws")) {
@@ -255,7 +255,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void serverSentEventsEndSoThatTheBrowserResumes() throws Exception {
+    void sseStreamEndsOnMigrationAndResumesFromLastEventId() throws Exception {
         join(client.rooms().create("{d}room"));
         String last = "";
         for (int to : new int[] {2, 1}) {
@@ -278,7 +278,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void watchFollowsItsKeyAndSaysWhatItMayHaveMissed() throws Exception {
+    void keyWatchSurvivesMigrationAndReportsPossibleGap() throws Exception {
         String cursor;
         try (JsonWebSocketClient socket = socket("/ws")) {
             cursor = text(socket.ask("kv.watch", "{'keys':['{j}key']}"), "/payload/cursor");
@@ -339,7 +339,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void aGrantOnATopicFollowsItsPartitionInTheOtherGroup() throws Exception {
+    void topicPermissionCoversItsPartitionInOtherGroup() throws Exception {
         groups.move("{tp}", 2);
         join(client.topics().create("{tp}orders", 1));
         join(client.rooms().create("{tp}orders/1"));
@@ -353,7 +353,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void latestLoginCountsInTheOtherGroup() throws Exception {
+    void reauthenticationAppliesToSubscriptionsInOtherGroup() throws Exception {
         groups.move("{l}", 2);
         join(client.rooms().create("{l}one"));
         join(client.rooms().create("{l}two"));
@@ -377,7 +377,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void embeddedClientIsToldWhichGroupHasTheShard() {
+    void embeddedClientErrorNamesOwningGroup() {
         groups.move("{h}", 2);
         try (SynapClient embedded = SynapClient.over(groups.member(1).transport(), new ClientOptions())) {
             assertThatThrownBy(() -> embedded.kv().blocking().get("{h}key"))
@@ -387,7 +387,7 @@ class SocketsAcrossGroupsTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void clientThatWaitsInALostGroupIsDisconnected() throws Exception {
+    void clientWithPendingRequestOnStoppedGroupIsDisconnected() throws Exception {
         groups.move("{i}", 2);
         join(client.queues().create("{i}jobs"));
         try (RespClient writer = groups.connect(2)) {

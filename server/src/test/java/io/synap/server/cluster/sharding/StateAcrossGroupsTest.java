@@ -29,7 +29,7 @@ class StateAcrossGroupsTest {
     Path folder;
 
     @Test
-    void whatIsSetInOneGroupHoldsInAll() throws Exception {
+    void settingsAndFunctionLibrariesPropagateToAllGroups() throws Exception {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder)) {
             load(groups, 1, "clash", "first");
             load(groups, 2, "clash", "second");
@@ -74,7 +74,7 @@ class StateAcrossGroupsTest {
     }
 
     @Test
-    void changesWithoutAQuorumDoNotWaitForEachOther() throws Exception {
+    void concurrentConfigChangesWithoutQuorumTimeOutInParallel() throws Exception {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join();
                 ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             groups.stop(1);

@@ -95,7 +95,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void everyGroupFindsAShardThatHasMovedOnFromGroupToGroup() throws InterruptedException {
+    void everyGroupRoutesToShardAfterRepeatedMigrations() throws InterruptedException {
         int count = 0;
         try (JsonWebSocketClient socket = groups.socket(2, KEY)) {
             for (int to : new int[] {2, 3, 1, 3, 2, 1}) {
@@ -134,7 +134,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void listsCoverAllGroups() {
+    void queueListIncludesQueuesOfAllGroups() {
         List<String> tags = List.of("{c}", "{d}", "{e1}");
         for (int group = 1; group <= 3; group++) {
             groups.move(tags.get(group - 1), group);
@@ -165,7 +165,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void subscribersOfTwoOtherGroupsShareTheMessages() throws InterruptedException {
+    void queueGroupSpanningTwoShardGroupsReceivesEachMessageOnce() throws InterruptedException {
         try (JsonWebSocketClient second = groups.socket(2, KEY);
                 JsonWebSocketClient third = groups.socket(3, KEY)) {
             for (JsonWebSocketClient each : List.of(second, third)) {
@@ -188,7 +188,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void keyOfOneGroupHasItsGrantsInAllUntilAnotherRemovesIt() {
+    void apiKeyCreationAndRevocationApplyInAllGroups() {
         groups.move("{f1}", 3);
         groups.command(1, "kv.set", "{'key':'{f1}open','value':'visible'}");
         String grant = "[{'resource':'kv:{f1}open','actions':['read']}]";
@@ -208,7 +208,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void groupsKnowTheirLevelsAndThatOfAVersionThatReportsNone() throws IOException {
+    void groupsReportFeatureLevelAndLegacyStatusDecodesAsUnreported() throws IOException {
         assertThat(groups.json(3, "GET", "/cluster/groups", "").findValues("feature_level"))
                 .extracting(JsonNode::asInt)
                 .containsExactly(FeatureLevel.MAX, FeatureLevel.MAX, FeatureLevel.MAX);
@@ -235,7 +235,7 @@ class ThreeGroupsOverTlsTest {
 
     /** The level rises while the target is asked whether it accepts the former one. */
     @Test
-    void shardStaysIfItCanHaveDataThatTheTargetCannotRead() throws Exception {
+    void migrationAbortsIfSourceFeatureLevelRisesAboveTarget() throws Exception {
         DataNode node = groups.node(1);
         int shard = TestCluster.shardOf("g1");
         ShardLeaderClientFactory raising =
@@ -268,7 +268,7 @@ class ThreeGroupsOverTlsTest {
 
     @Test
     @Order(LAST)
-    void grantWaitsForTheLevelOfAllGroupsButAnAccountCanBeDisabled() {
+    void newPermissionRequiresFeatureLevelInAllGroupsButDisablingUserDoesNot() {
         groups.move("synap-audit", 1);
         String user =
                 "{'username':'%s','password':'password1','permissions':[{'resource':'queue:*','actions':['inspect']}]}";

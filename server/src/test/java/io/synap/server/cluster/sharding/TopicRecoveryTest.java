@@ -118,7 +118,7 @@ class TopicRecoveryTest {
 
     /** "solo" is created again within group 2, so no group has a copy of it. */
     @Test
-    void deletionInTheBackupOfGroup1SparesLaterTopicsOfThatName() throws IOException {
+    void pendingDeletionInRestoredBackupDoesNotDeleteRecreatedTopics() throws IOException {
         groups.move("solo/0", 2);
         cluster.ok(1, "POST", "/topics/solo", "{'num_partitions':1}");
         groups.move("solo", 2);
@@ -146,7 +146,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void partsThatARestoredGroupLacksAreCreatedAfterItsTakeOver() throws IOException {
+    void partitionsMissingInRestoredGroupAreRecreatedAfterTakeOver() throws IOException {
         groups.move("kept/2", 2);
         backUp(2);
         startAgain(2);
@@ -159,7 +159,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void partsOfALostGroupAreCreatedAfterItsRemoval() {
+    void partitionsOfLostGroupAreRecreatedAfterItsRemoval() {
         createWithItsNameInGroup2();
 
         stopUntilNoticed(2);
@@ -189,7 +189,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void unfinishedCreationPreventsNoDeletion() throws ReflectiveOperationException {
+    void stuckTopicCreationDoesNotBlockTopicDeletion() throws ReflectiveOperationException {
         cluster.createSpread("kept");
         refuseCreations(2);
         assertThat(cluster.request(1, "POST", "/topics/stuck", "{'num_partitions':64}"))

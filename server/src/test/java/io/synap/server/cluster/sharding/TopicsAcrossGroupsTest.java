@@ -71,7 +71,7 @@ class TopicsAcrossGroupsTest {
 
     @Test
     @Order(1)
-    void topicFromBeforeTheSecondGroupMovesInPartsAndIsDeletedEverywhere() {
+    void preexistingTopicMigratesPerPartitionAndIsDeletedInAllGroups() {
         JsonNode before = cluster.get(1, "/topics/stored");
         groups.move("earlier", 2);
         cluster.spread("stored");
@@ -107,7 +107,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void partitionsInAllGroupsGetTheSettingOfHistoryAndShowTheirSealedBytes() {
+    void historySettingAppliesToPartitionsInAllGroupsAndSealedBytesAreReported() {
         cluster.spread("long");
         cluster.ok(2, "POST", "/topics/long", "{'num_partitions':4,'retention':{'memory_bytes':1000}}");
         for (int i = 0; i < 4; i++) {
@@ -220,7 +220,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void topicWithAHashTagGetsAGroupInAnotherShardGroup() {
+    void hashTaggedTopicAcceptsConsumerGroupInOtherShardGroup() {
         groups.move("{one}", 2);
         groups.move("{other}", 1);
         cluster.ok(1, "POST", "/topics/%7Bone%7Dt", "{'num_partitions':2}");
@@ -238,7 +238,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void sharedGroupOfAPartitionHasDeadLettersAndNumberedWritesApplyOnce() {
+    void remotePartitionSupportsDeadLettersAndDeduplicatesSessionRetries() {
         cluster.createSpread("jobs");
         String room = "/streams/jobs%2F3";
         cluster.ok(1, "PUT", room + "/groups/w", "{'max_deliveries':1,'from':'first'}");

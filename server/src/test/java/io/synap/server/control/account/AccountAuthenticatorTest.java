@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 final class AccountAuthenticatorTest {
     @Test
-    void guestsMayDoEverythingUntilThereIsAnAccount() {
+    void guestHasFullAccessUntilFirstAccountExists() {
         try (AccountFixture lab = AccountFixture.open()) {
             ClientIdentity guest = lab.accounts.guest();
             assertThat(guest.permissions().isUnlimited()).isTrue();
@@ -40,7 +40,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void guestsMayDoNothingOnAServerThatOthersReachOrThatHasAnAdministratorsKey() {
+    void guestIsDeniedOnNonLoopbackServerOrWithAdminKey() {
         try (AccountFixture reachable = AccountFixture.of(Optional.empty(), false);
                 AccountFixture keyed = AccountFixture.of(Optional.of("0123456789abcdef"), true)) {
             assertThat(reachable.accounts.guest().isValid()).isFalse();
@@ -49,7 +49,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void theAdministratorsKeyMayDoEverythingAndIsNotStored() {
+    void adminKeyHasFullAccessAndIsNotPersisted() {
         try (AccountFixture lab = AccountFixture.of(Optional.of("0123456789abcdef"), true)) {
             ClientIdentity admin = lab.accounts.bearer("0123456789abcdef", HOME);
             assertThat(admin.permissions().isUnlimited()).isTrue();
@@ -97,7 +97,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aVerifiedPasswordIsKnownUntilItChanges() {
+    void verifiedPasswordIsCachedUntilChanged() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             assertThat(lab.accounts.cachedLogin("root", PASSWORD, HOME)).isNull();
             lab.login("root");
@@ -130,7 +130,7 @@ final class AccountAuthenticatorTest {
 
     @Test
     @FullCost
-    void wrongPasswordsOfOneClientDoNotKeepOutOthers() {
+    void failedLoginFloodFromOneAddressDoesNotBlockOtherClients() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             List<CompletableFuture<ClientIdentity>> guesses = Stream.generate(() -> lab.accounts
                             .login("root", "wrong password", "10.0.0.1")
@@ -151,7 +151,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void openConnectionsFollowTheirAccount() {
+    void accountChangesApplyToOpenConnections() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "reader");
             lab.user("bob", "reader");
@@ -172,7 +172,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aUserWithTheNameOfAFormerOneInheritsNoConnection() {
+    void recreatingUserDoesNotRevalidateOldConnections() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "reader");
             ClientIdentity former = lab.login("ann");
@@ -184,7 +184,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aChangedRoleChangesItsUsers() {
+    void roleChangeUpdatesPermissionsOfItsUsers() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             await(lab.accountWriter.putRole(TEST, "mailer", List.of(grant("queue:mail-*", "write"))));
             lab.user("ann", "mailer");
@@ -227,7 +227,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aKeyIsLimitedToItsTimeAndItsNetworks() {
+    void apiKeyEnforcesExpiryAndAllowedNetworks() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             CreatedKey key = await(lab.accountWriter.createKey(
                     TEST, new NewKey("ci", "root", List.of(), List.of(CidrRange.of("10.0.0.0/8")), 60)));
@@ -245,7 +245,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aTokenInUseEndsWhenItsKeyExpires() {
+    void tokenIsInvalidatedWhenIssuingKeyExpires() {
         try (AccountFixture own = AccountFixture.withAdministrator()) {
             ClientIdentity key = own.accounts.bearer(own.key(List.of(grant("kv", "read")), 10), HOME);
             String token = own.accounts.newToken(key, HOME, "visitor", List.of(grant("kv", "read")), 600);
@@ -257,7 +257,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void keysGoWithTheirOwnerAndOneByOne() {
+    void apiKeysAreRevokedIndividuallyOrWhenOwnerIsDeleted() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
             CreatedKey first = key(lab, "ann");
@@ -273,7 +273,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void anAdministratorAlwaysRemains() {
+    void lastAdministratorCannotBeRemovedOrDemoted() {
         try (AccountFixture lab = AccountFixture.open()) {
             assertThat(errorOf(() -> lab.user("ann", "writer"))).isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
             lab.user("root", UserRole.ADMIN);
@@ -290,7 +290,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void accountsOutliveTheProcess() {
+    void usersAndKeysAreReloadedFromStore() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             await(lab.accountWriter.createUser(
                     TEST, "ann", PASSWORD, List.of("reader"), List.of(grant("kv:${user}:*", "write"))));
@@ -302,7 +302,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void namesAndPasswordsAreChecked() {
+    void invalidOrDuplicateUsernamesAndShortPasswordsAreRejected() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             for (String name : List.of("", "a:b", "a\nb", "default", "a".repeat(129))) {
                 assertThat(errorOf(() -> lab.user(name, "reader"))).as(name).isEqualTo(ErrorCode.INVALID_ARGUMENT);
@@ -314,7 +314,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void usersChangeTheirPasswordWithTheOldOne() {
+    void changingOwnPasswordRequiresCurrentPassword() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             assertThat(errorOf(() -> await(lab.accountWriter.setPassword(TEST, "root", "wrong horse", "another horse"))))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
@@ -324,7 +324,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aChangeWithTheOldPasswordDoesNotUndoAReset() {
+    void concurrentPasswordChangeDoesNotUndoAdminReset() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             CompletableFuture<Void> queued = new CompletableFuture<>();
             var _ = lab.accounts.passwordVerifier().run(queued::join);

@@ -190,7 +190,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void anApplicationAdmitsItsUsers() throws Exception {
+    void applicationTokenIsScopedToUserKeysAndCannotIssueTokens() throws Exception {
         JsonNode token = ask("POST", "/auth/tokens", ADMIN, """
             {'username':'visitor','permissions':[{'resource':'kv:${user}-*','actions':['read','write']}]}\
             """);
@@ -208,7 +208,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void theNumberOfKeysIsForClientsThatMayReadAll() throws Exception {
+    void keyspaceStatsRequireReadPermissionOnAllKeys() throws Exception {
         ask("POST", "/auth/users", ADMIN, """
             {'username':'ann','password':'correct horse','permissions':[{'resource':'kv:a*','actions':['read']}]}\
             """);
@@ -223,7 +223,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void aRedriveReportsToTheRoomOfARequestOnlyWithItsPermission() throws Exception {
+    void redriveReportRequiresWritePermissionOnRequestRoom() throws Exception {
         ask("POST", "/auth/users", ADMIN, """
             {'username':'ann','password':'correct horse','permissions':[
              {'resource':'queue','actions':['write','configure']},{'resource':'stream:request_a*','actions':['write']}]}\
@@ -259,7 +259,7 @@ final class AccountServerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aRedirectBreaksWhenOneOfItsConnectionsLogsInAsAnotherUser(boolean ofTarget) throws IOException {
+    void trackingRedirectBreaksWhenEitherConnectionSwitchesUser(boolean ofTarget) throws IOException {
         try (RawRespConnection admin = new RawRespConnection(server.respPort());
                 RawRespConnection cache = new RawRespConnection(server.respPort());
                 RawRespConnection target = new RawRespConnection(server.respPort())) {
@@ -283,7 +283,7 @@ final class AccountServerTest {
 
     /** The account of clients that have not logged in is also called guest. */
     @Test
-    void aTokenDoesNotRedirectToAnotherUserOfAnAccountWithItsName() throws Exception {
+    void tokenNamedGuestCannotRedirectTrackingToUnauthenticatedClient() throws Exception {
         String request = "{'username':'guest','permissions':[{'resource':'kv','action':'read'}]}";
         String token = ask("POST", "/auth/tokens", ADMIN, request).get("token").asText();
         try (RawRespConnection cache = new RawRespConnection(server.respPort());
@@ -300,7 +300,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void theModeOfKeysOutlivesARestartAndAChangeOfRoles() throws Exception {
+    void readOnlyAclKeyPatternSurvivesRestartAndRoleChange() throws Exception {
         try (RawRespConnection admin = new RawRespConnection(server.respPort())) {
             admin.call("AUTH", ADMIN_KEY);
             admin.call("ACL", "SETUSER", "ann", "on", ">correct horse", "%R~a", "+@read");
@@ -319,7 +319,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void sortAndIncrementsShowOnlyWhatTheClientMayRead() {
+    void sortAndIncrementCommandsRequireReadPermission() {
         try (Jedis admin = new Jedis("127.0.0.1", server.respPort(), 60_000);
                 Jedis ann = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             admin.auth(ADMIN_KEY);
@@ -349,7 +349,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void redisClientsManageUsers() {
+    void aclCommandsCreateListAndDeleteUsers() {
         try (Jedis admin = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             assertThatThrownBy(admin::aclWhoAmI).isInstanceOf(JedisDataException.class);
             admin.auth(ADMIN_KEY);
@@ -453,7 +453,7 @@ final class AccountServerTest {
     /** Verifying one password takes tens of milliseconds. */
     @Test
     @FullCost
-    void aThousandLoginsAtOnceDoNotHoldUpOthers() throws Exception {
+    void thousandConcurrentLoginsDoNotBlockHealthChecks() throws Exception {
         String address = "http://" + server.httpAddress();
         TestRequest login = TestRequest.to(address + "/auth/me")
                 .header(

@@ -48,7 +48,7 @@ final class AccountWriterTest {
     }
 
     @Test
-    void aLoginCreatesNoKeyAfterAResetOfItsPassword() {
+    void sessionCannotCreateApiKeyAfterPasswordReset() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             Author before = Author.of(lab.login("root"), HOME);
             await(lab.accountWriter.setPassword(TEST, "root", "the reset horse"));

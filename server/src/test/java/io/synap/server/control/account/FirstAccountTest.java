@@ -39,7 +39,7 @@ final class FirstAccountTest {
     }
 
     @Test
-    void overAWebSocket() throws InterruptedException {
+    void webSocketClientCreatingFirstAccountStillGetsReply() throws InterruptedException {
         try (TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient creator = new JsonWebSocketClient(http, server.httpPort(), "/ws", null);
                 JsonWebSocketClient other = new JsonWebSocketClient(http, server.httpPort(), "/ws", null)) {
@@ -54,7 +54,7 @@ final class FirstAccountTest {
     }
 
     @Test
-    void overTheRedisProtocol() throws IOException {
+    void respClientCreatingFirstAccountStillGetsReply() throws IOException {
         try (RespClient creator = new RespClient(server.respPort(), 30_000);
                 RespClient other = new RespClient(server.respPort(), 30_000)) {
             var _ = other.call("SUBSCRIBE", "news");

@@ -68,7 +68,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void aUserNeedsNoPermissionForItsOwnNameInAToken() {
+    void tokenMayWriteAsItsSubjectOnlyIfSubjectIsIssuer() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             PermissionGrant read = grant("stream", "read");
             lab.user("anna", read);
@@ -92,7 +92,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void anotherProgramSignsTokensWithTheSharedSecret() {
+    void tokenSignedExternallyWithSharedSecretIsAccepted() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             ClientIdentity visitor = lab.accounts.bearer(signed(lab, 0, 60, "root", GRANTS), HOME);
             assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.WRITE))
@@ -108,7 +108,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void theTimesOfATokenAreLimited() {
+    void expiredFutureDatedOrTooLongLivedTokensAreRejected() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             assertThat(lab.accounts
                             .bearer(signed(lab, 20, 80, "ann", GRANTS), HOME)

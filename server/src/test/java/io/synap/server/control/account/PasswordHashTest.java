@@ -12,14 +12,14 @@ final class PasswordHashTest {
             "$argon2id$v=19$m=65536,t=2,p=1$c29tZXNhbHQ$CTFhFdXPJO1aFaMaO6Mm5c8y7cJHAph8ArZWb2GRPPc";
 
     @Test
-    void readsTheHashesOfOtherPrograms() {
+    void verifiesArgon2ReferenceHash() {
         assertThat(PasswordHash.matches(REFERENCE, "password")).isTrue();
         assertThat(PasswordHash.matches(REFERENCE, "Password")).isFalse();
     }
 
     @Test
     @FullCost
-    void everyHashHasItsSalt() {
+    void eachHashUsesRandomSalt() {
         SecureRandom random = new SecureRandom();
         String hash = PasswordHash.of("päss", random);
         assertThat(hash).startsWith("$argon2id$v=19$m=7168,t=5,p=1$").isNotEqualTo(PasswordHash.of("päss", random));

@@ -16,7 +16,7 @@ final class CommandDocsGeneratorTest {
             + " './synap test CommandDocsGeneratorTest -Dsynap.regenerate=true'";
 
     @Test
-    void committedReferenceIsTheGeneratedOne() throws IOException {
+    void committedCommandReferenceMatchesGeneratedOutput() throws IOException {
         Map<String, String> pages = CommandDocsGenerator.pages(CommandCatalogue.ALL);
         for (Map.Entry<String, String> page : pages.entrySet()) {
             Path file = FOLDER.resolve(page.getKey());

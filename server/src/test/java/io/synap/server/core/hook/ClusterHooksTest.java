@@ -54,7 +54,7 @@ class ClusterHooksTest {
     }
 
     @Test
-    void groupThatServesTheRoomKnowsTheUserOfTheConnectHook(@TempDir Path folder) throws Exception {
+    void userFromConnectHookIsForwardedToOwningGroup(@TempDir Path folder) throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend();
                 TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
             groups.authorize(ADMIN);
@@ -66,7 +66,7 @@ class ClusterHooksTest {
     }
 
     @Test
-    void forwardedPublishThatWaitsForItsHookEndsWithItsLink(@TempDir Path folder) throws Exception {
+    void forwardedPublishAwaitingHookIsDroppedWhenLinkCloses(@TempDir Path folder) throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend();
                 TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
             groups.authorize(ADMIN);

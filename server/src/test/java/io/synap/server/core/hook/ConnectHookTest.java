@@ -43,7 +43,7 @@ class ConnectHookTest {
     private final String user = "visitor" + USERS.incrementAndGet();
 
     @Test
-    void backendSeesChosenCookiesAndHeadersAndNamesTheUser() throws Exception {
+    void hookReceivesAllowlistedCookiesAndHeadersAndSetsUser() throws Exception {
         try (JsonWebSocketClient socket = socket(user)) {
             JsonNode call = BACKEND.awaitCall("connect", user);
 
@@ -58,7 +58,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void givenPermissionsStayWithinThoseOfTheSettings() throws Exception {
+    void hookPermissionsAreCappedByConfiguredGrants() throws Exception {
         BACKEND.on("connect", user, 200, "{'user':'" + user + "','permissions':[{'resource':'*','actions':['*']}]}");
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
@@ -71,7 +71,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void tokenOfALoginCommandIsNarrowedAlsoAfterItsRenewal() throws Exception {
+    void hookRestrictsTokenPermissionsEvenAfterReauthentication() throws Exception {
         BACKEND.on("connect", user, 200, "{'permissions':[{'resource':'kv:mine','actions':['read']}]}");
         try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null)) {
             for (int login = 0; login < 2; login++) {
@@ -85,7 +85,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void wildcardOfTheBackendMatchesNoInternalNameAlsoWithAnUnlimitedToken() throws Exception {
+    void wildcardGrantFromHookExcludesInternalResources() throws Exception {
         BACKEND.on("connect", user, 200, "{'permissions':[{'resource':'*','actions':['read','write']}]}");
         String request = "{'username':'" + user + "','permissions':[{'resource':'*','action':'all'}]}";
         String token = admin("POST", "/auth/tokens", request).path("token").asText();
@@ -103,7 +103,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void refusalAfterALoginCommandClosesTheConnection() throws Exception {
+    void hookRejectionAfterAuthCommandClosesConnection() throws Exception {
         BACKEND.on("connect", user, 403, "{'reason':'banned'}");
         try (JsonWebSocketClient socket = new JsonWebSocketClient(HTTP, SERVER.port(), "/ws", null)) {
             var _ = socket.ask("connection.auth", "{'token':'" + token(user) + "'}");
@@ -127,7 +127,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void infoOfTheBackendReplacesThatOfAMemberInEveryRoom() throws Exception {
+    void hookInfoOverridesClientPresenceInfo() throws Exception {
         try (JsonWebSocketClient socket = socket(user)) {
             var _ = socket.ask("presence.join", "{'room':'" + user + "','member':'" + user + "','info':{'is':'boss'}}");
 
@@ -139,7 +139,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void keysOfTheServerNeedNoHook() throws Exception {
+    void adminKeyBypassesConnectHook() throws Exception {
         try (JsonWebSocketClient socket = new JsonWebSocketClient(
                 HTTP, SERVER.port(), "/ws", FakeHookBackend.ADMIN_KEY, "Cookie", "session=" + user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
@@ -149,7 +149,7 @@ class ConnectHookTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/ws", "/ws/pubsub?channels=a"})
-    void reasonOfARefusalClosesTheWebSocket(String path) throws Exception {
+    void hookRejectionClosesWebSocketWithReason(String path) throws Exception {
         BACKEND.on("connect", user, 403, "{'reason':'you are banned'}");
         try (JsonWebSocketClient socket = socket(SERVER.port(), path, user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4430);
@@ -158,7 +158,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void reasonOfARefusalAnswersARequestForEvents() {
+    void hookRejectionFailsSseRequestWithReason() {
         BACKEND.on("connect", user, 403, "{'reason':'you are banned'}");
 
         LogServerFixture.Answer answer = SERVER.get(EVENTS, "Cookie", "session=" + user);
@@ -191,7 +191,7 @@ class ConnectHookTest {
                 "200 | {'user':'a','expires_in_seconds':0}",
                 "200 | {'user':'a','permissions':[{'resource':'moon','actions':['read']}]}"
             })
-    void badAnswerClosesTheConnection(int status, String body) throws Exception {
+    void invalidHookResponseClosesConnection(int status, String body) throws Exception {
         BACKEND.on("connect", user, status, body);
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4502);
@@ -199,7 +199,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void expiredConnectionExecutesNothing() throws Exception {
+    void commandsAreRejectedAfterHookSessionExpires() throws Exception {
         BACKEND.on("connect", user, 200, "{'user':'" + user + "','expires_in_seconds':5}");
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
@@ -211,7 +211,7 @@ class ConnectHookTest {
 
     @ParameterizedTest
     @CsvSource({"/ws, true", "/ws/pubsub?channels=a, true", EVENTS + ", false"})
-    void clientThatLeavesDuringTheHookIsDisconnectedOnce(String path, boolean upgrades) throws Exception {
+    void disconnectHookFiresOnceIfClientLeavesDuringConnectHook(String path, boolean upgrades) throws Exception {
         CompletableFuture<Reply> held = BACKEND.hold("connect", user);
         try (Socket socket = open(SERVER.port(), path, user, upgrades)) {
             var _ = BACKEND.awaitCall("connect", user);
@@ -228,7 +228,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void streamOfEventsIsDisconnectedWhenItEndsOrCannotOpen() throws Exception {
+    void disconnectHookFiresWhenSseStreamEndsOrFailsToOpen() throws Exception {
         String path = "/api/v1/streams/" + room("chat." + user) + "/events/live";
         try (Socket socket = open(SERVER.port(), path, user, false)) {
             var _ = readUntil(socket, "event: connected");
@@ -246,7 +246,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void refusedClientIsNotDisconnected() throws Exception {
+    void disconnectHookDoesNotFireForRejectedClient() throws Exception {
         BACKEND.on("connect", user, 403, "");
         assertThat(SERVER.get(EVENTS, "Cookie", "session=" + user).status()).isEqualTo(403);
         awaitLaterDisconnect();
@@ -257,7 +257,7 @@ class ConnectHookTest {
 
     @Test
     @Tag("ci")
-    void disconnectIsRepeatedWithItsIdAndOutlastsTheStopOfTheServer() throws Exception {
+    void disconnectHookIsRetriedWithSameIdDuringShutdown() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         BACKEND.on(
                 "disconnect",
@@ -277,7 +277,7 @@ class ConnectHookTest {
                 .satisfies(ids -> assertThat(ids.getFirst()).isEqualTo(ids.getLast()));
     }
 
-    /** Lets another client come and go, after which a hook that was due before has been sent. */
+    /** Connects and disconnects another client. Afterwards, any earlier disconnect hook has been sent. */
     private static void awaitLaterDisconnect() throws InterruptedException {
         String other = "visitor" + USERS.incrementAndGet();
         try (JsonWebSocketClient socket = socket(other)) {

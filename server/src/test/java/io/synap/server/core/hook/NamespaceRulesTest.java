@@ -64,7 +64,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void patternsThatReachAGuardedNamespaceAreRefused() throws Exception {
+    void wildcardSubscriptionsOverlappingGuardedNamespaceAreRejected() throws Exception {
         try (JsonWebSocketClient socket = socket(user)) {
             for (String pattern : List.of("#", ">", "*.a", "chat.*", "chat.a.>", "chat.open.#")) {
                 assertThat(code(socket.ask("pubsub.subscribe", "{'channels':'" + pattern + "'}")))
@@ -78,7 +78,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void redisProtocolIsNoWayAround() throws Exception {
+    void respCommandsCannotBypassNamespaceRules() throws Exception {
         String news = room("news." + user);
         try (RespClient redis = new RespClient(SERVER.server().respPort())) {
             assertThat(redis.call("AUTH", token(user))).isEqualTo("OK");
@@ -119,7 +119,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void backendSetsTheStartAndTheInfoOfASubscriberThatJoinsByItself() throws Exception {
+    void subscribeHookSetsStartOffsetAndPresenceInfo() throws Exception {
         var _ = admin("POST", "/api/v1/streams/" + chat + "/events", "{'events':[{'data':0},{'data':1}]}");
         BACKEND.on("subscribe", user, 200, "{'from':1,'info':{'role':'guest'}}");
         try (JsonWebSocketClient socket = socket(user)) {
@@ -136,7 +136,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void presenceCanBeOff() throws Exception {
+    void namespaceWithPresenceDisabledRejectsJoins() throws Exception {
         String news = room("news." + user);
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("presence.join", "{'room':'" + news + "','member':'" + user + "'}")))
@@ -149,7 +149,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void backendChangesTheDataOnEveryRoute() throws Exception {
+    void publishHookRewritesPayloadOnEveryRoute() throws Exception {
         BACKEND.on(
                 "publish",
                 user,
@@ -181,7 +181,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void oneRefusedEventRefusesItsBatch() throws Exception {
+    void hookRejectionOfOneEventRejectsWholeBatch() throws Exception {
         BACKEND.on(
                 "publish",
                 user,
@@ -231,7 +231,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void messageCountsAsMemoryUntilItsHookEndsAlsoIfItsClientHasLeft() {
+    void messageHoldsHeapBudgetUntilHookCompletesEvenAfterDisconnect() {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
         try (JsonWebSocketClient socket = socket(user)) {
             socket.send("stream.publish", "{'room':'" + chat + "','data':[" + "{},".repeat(50_000) + "0]}");
@@ -247,7 +247,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void keyWithAdminOnTheNamePublishesWithoutAHook() {
+    void keyWithAdminPermissionOnRoomBypassesPublishHook() {
         String grants = "[{'resource':'stream:" + chat
                 + "','actions':['admin']},{'resource':'stream:news.*','actions':['write']}]";
         String key = admin("POST", "/auth/keys", "{'name':'" + user + "','permissions':" + grants + "}")
@@ -265,7 +265,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void onlySubscribersPublishWhereTheNamespaceSaysSo() throws Exception {
+    void subscribersOnlyNamespaceRejectsPublishFromNonSubscribers() throws Exception {
         String club = room("club." + user);
         String event = "{'room':'" + club + "','data':1}";
         String message = "{'topic':'" + club + "','payload':1}";
@@ -285,7 +285,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void hookGivesNothingThatTheGrantsLack() throws Exception {
+    void missingPermissionIsRejectedBeforeHookIsCalled() throws Exception {
         BACKEND.on(
                 "connect",
                 user,
@@ -300,7 +300,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void tooLargeAnswerPublishesNothing() throws Exception {
+    void oversizedHookResponseFailsPublish() throws Exception {
         BACKEND.on("publish", user, 200, "{'data':'" + "x".repeat(300_000) + "'}");
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(socket.ask("stream.publish", "{'room':'" + chat + "','data':1}")
@@ -312,7 +312,7 @@ class NamespaceRulesTest {
 
     @Test
     @Tag("ci")
-    void lateAnswerFailsAndFurtherCallsAreRefusedAtTheLimit() throws Exception {
+    void slowHookTimesOutAndCallsAboveConcurrencyLimitAreRejected() throws Exception {
         var _ = BACKEND.hold("publish", user);
         String message = "{'topic':'chat.a','payload':1}";
         try (LogServerFixture own = HookServerFixture.start("realtime.calls_max=1", "realtime.timeout_millis=4000");

@@ -11,7 +11,7 @@ final class HeapReservationTest {
     private final HeapReservation reservation = new HeapReservation(budget);
 
     @Test
-    void budgetFollowsTheSizeAndASecondReleaseChangesNothing() {
+    void resizeUpdatesBudgetAndReleaseIsIdempotent() {
         reservation.resize(900);
         reservation.resize(300);
         assertThat(budget.reservedBytes()).isEqualTo(300);

@@ -15,20 +15,20 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An operator bounds what messages and events take from keys. */
+/** Tests the limit on the share of memory that messages and events may use. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 final class MessagesMemoryTest {
     private static final String DATA = "x".repeat(10_000);
     private static final int KEYS = 500;
 
-    private static long figure(RespClient client, String name) throws IOException {
+    private static long memoryMetric(RespClient client, String name) throws IOException {
         Matcher line =
                 Pattern.compile("(?m)^" + name + ":(\\d+)\r?$").matcher(String.valueOf(client.call("INFO", "memory")));
         assertThat(line.find()).as(name).isTrue();
         return Long.parseLong(line.group(1));
     }
 
-    /** Adds until it is refused; at most so often. */
+    /** Repeats the command until it is rejected, up to a maximum number of times. */
     private static int fill(RespClient client, String... command) throws IOException {
         int added = 0;
         while (added < 10_000 && !(client.call(command) instanceof ErrorReply)) {
@@ -38,7 +38,7 @@ final class MessagesMemoryTest {
     }
 
     @Test
-    void copiesOfARoomCountItsGroups() throws IOException {
+    void copyingRoomCountsItsConsumerGroupsTowardsLimit() throws IOException {
         TestServer server = TestServer.start("persistence.enabled=false", "limits.groups_max=2");
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("XGROUP", "CREATE", "room", "group", "0", "MKSTREAM");
@@ -51,7 +51,7 @@ final class MessagesMemoryTest {
     }
 
     @Test
-    void keysKeepWhatMessagesMayNotTake() throws IOException {
+    void messageMemoryLimitProtectsKeysFromEviction() throws IOException {
         SynapConfig config = SynapConfig.load(
                 null,
                 Map.of(),
@@ -72,8 +72,8 @@ final class MessagesMemoryTest {
             assertThat(fill(client, "XADD", "room", "*", "data", DATA)).isLessThan(10);
             assertThat(client.call("DBSIZE")).isEqualTo((long) KEYS);
             assertThat(client.call("SET", "more", DATA)).isEqualTo("OK");
-            assertThat(figure(client, "maxmemory_messages")).isEqualTo(12_000_000);
-            assertThat(figure(client, "used_memory_messages")).isBetween(11_900_000L, 12_000_000L);
+            assertThat(memoryMetric(client, "maxmemory_messages")).isEqualTo(12_000_000);
+            assertThat(memoryMetric(client, "used_memory_messages")).isBetween(11_900_000L, 12_000_000L);
         } finally {
             server.close();
         }

@@ -26,7 +26,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void requestsGetLessOfAHeapThatIsInUse() {
+    void budgetShrinksAsRetainedHeapGrows() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(60, 0);
@@ -39,7 +39,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void garbageIsCollectedOnlyWhenARequestNeedsItsRoom() {
+    void fullGcRunsOnlyWhenItCanAdmitRequest() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(20, 35);
@@ -52,7 +52,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void largeRequestsWaitInTheirOrderAndSmallOnesPass() {
+    void largeRequestsQueueInOrderWhileSmallRequestsBypass() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
         List<String> admitted = new ArrayList<>();
         assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
@@ -68,7 +68,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void aLargeRequestDoesNotWaitForWhatItHasTakenItself() {
+    void largeRequestIsNotBlockedByItsOwnReservation() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
         assertThat(heapBudget.tryReserve(10 * MIB)).isTrue();
         assertThat(heapBudget.tryReserveForParsing(95 * MIB, 0)).isFalse();
@@ -77,7 +77,7 @@ class RequestHeapBudgetTest {
 
     /** A timer that runs on would keep the request in the heap. */
     @Test
-    void anAdmittedRequestHasNoTimerLeft() {
+    void admittingRequestCancelsItsTimeout() {
         List<Future<?>> timeouts = new ArrayList<>();
         EventExecutor timers = new DefaultEventLoop() {
             @Override
@@ -102,7 +102,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void aRequestIsRefusedWhenNothingIsGivenBackInTime() throws Exception {
+    void waitingRequestIsRejectedAfterTimeout() throws Exception {
         RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 1);
         assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
         var refused = TIMERS.<Throwable>newPromise();

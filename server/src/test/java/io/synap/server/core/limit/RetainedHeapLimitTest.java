@@ -44,7 +44,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void garbageDoesNotCount() {
+    void collectableGarbageDoesNotCountTowardsLimit() {
         heap.collected(10, 25);
         assertThat(heap.fullCollections()).isZero();
         heap.collected(10, 60);
@@ -62,7 +62,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void aConfirmedUseThatDoesNotGrowIsMeasuredOnce() {
+    void stableHeapUsageTriggersOnlyOneFullGc() {
         heap.collected(55, 5);
         RetainedHeapLimit.refreshMeasurement();
         heap.collected(55, 3);
@@ -72,7 +72,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void aClusterMemberHasHeapForItsLog() {
+    void clusterMemberHasHigherLimitForRaftLog() {
         try (FakeHeap ofMember = new FakeHeap(true)) {
             ofMember.collected(63, 0);
             assertThat(RetainedHeapLimit.isReached()).isFalse();
@@ -82,7 +82,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void refusalsEndWithoutACollectionOfTheJvm() {
+    void limitClearsAfterHeapShrinksWithoutJvmInitiatedGc() {
         heap.collected(61, 0);
         heap.shrinks(20, 9);
         assertThat(RetainedHeapLimit.isReached()).isTrue();
@@ -93,7 +93,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void aFullHeapRefusesWhatWouldStayAndServesWhatExists() throws Exception {
+    void fullHeapRejectsNewResourcesButServesExistingResources() throws Exception {
         try (RespClient redis = new RespClient(server.respPort());
                 TestHttpClient http = new TestHttpClient()) {
             prepare(redis, http);
@@ -156,7 +156,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void aLongReplyNeedsMemoryOfRequests() throws Exception {
+    void largeReplyIsChargedToRequestHeapBudget() throws Exception {
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         try (RespClient redis = new RespClient(server.respPort());
                 TestHttpClient http = new TestHttpClient()) {

@@ -68,7 +68,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void resetByAPeerIsNoError() {
+    void connectionResetByPeerIsNotLogged() {
         configure();
         Logger vertx = context.getLogger(ConnectionBase.class);
         vertx.error("recvAddress(..) failed with error(-104): Connection reset by peer");
@@ -78,7 +78,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void failureIsInTheLineWithItsCause() throws IOException {
+    void exceptionFieldIncludesCause() throws IOException {
         configure();
         log.error("stopping", new IllegalStateException("disk", new IOException("full")));
         JsonNode line = new ObjectMapper().readTree(lines().getFirst());
@@ -88,7 +88,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void textIsForTheEye() {
+    void textFormatPrintsTimeLevelLoggerRequestIdAndMessage() {
         configure("logging.format=text");
         log.info("ready to serve");
         context.getMDCAdapter().put("request_id", "r-1");
@@ -100,7 +100,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void levelIsOursAndLibrariesStayQuiet() {
+    void traceLevelDoesNotEnableLibraryDebugLogs() {
         configure("logging.level=trace");
         assertThat(log.isTraceEnabled()).isTrue();
         assertThat(context.getLogger("io.vertx.Test").isDebugEnabled()).isFalse();
@@ -110,7 +110,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void serverLogsByOurConfigurationFromItsFirstLine() throws IOException {
+    void synapLoggingConfigIsActiveBeforeServerStarts() throws IOException {
         LoggerContext own = (LoggerContext) LoggerFactory.getILoggerFactory();
         Logger root = own.getLogger(Logger.ROOT_LOGGER_NAME);
         assertThat(root.getAppender("queue")).isNotNull();
@@ -123,7 +123,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void packagesHaveTheirLevelsUntilTheyAreTakenAway() {
+    void perPackageLevelsApplyUntilRemoved() {
         Logger http = context.getLogger("io.synap.server.transport.http.Any");
         Logger vertx = context.getLogger("io.vertx.Any");
         LoggingSetup.setLevels(
@@ -137,7 +137,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void releasedNamesOfClassesAndPackagesSetLevels() {
+    void legacyClassAndPackageNamesStillSetLevels() {
         Logger raft = context.getLogger(RaftNode.class);
         for (String name : List.of("io.synap.replication.consensus", "io.synap.replication.consensus.Consensus")) {
             LoggingSetup.setLevels(context, config("logging.levels={io.synap.replication: warn, " + name + ": debug}"));
@@ -158,7 +158,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void secretsAreNotInTheFields() throws IOException {
+    void secretFieldsAreRedacted() throws IOException {
         for (String format : List.of("json", "text")) {
             configure("logging.format=" + format);
             context.getMDCAdapter().put("session-cookie", "planted");
@@ -188,7 +188,7 @@ class LoggingSetupTest {
             @Nullable RequestSpan span) implements RequestLoggingIds {}
 
     @Test
-    void linesOfARequestHaveItsIdsAndThoseOfItsTrace() throws IOException {
+    void requestLogLinesIncludeRequestAndTraceIds() throws IOException {
         configure();
         Tracer tracer = SdkTracerProvider.builder()
                 .addSpanProcessor(SimpleSpanProcessor.create(InMemorySpanExporter.create()))
@@ -244,7 +244,7 @@ class LoggingSetupTest {
         LoggingSetup.setLevels(context, config(settings));
     }
 
-    /** What was logged; ends the log, which waits for its thread. */
+    /** Stops logging, waits for the appender thread, and returns the logged lines. */
     private List<String> lines() {
         context.stop();
         return output.toString(StandardCharsets.UTF_8).lines().toList();

@@ -12,7 +12,7 @@ class RequestIdGeneratorTest {
     private final RequestIdGenerator ids = new RequestIdGenerator(new byte[] {0, 1, 2, 3, 4, (byte) 0xff});
 
     @Test
-    void idIsTheProcessPartAndANumber() {
+    void idConsistsOfProcessPrefixAndCounter() {
         assertThat(ids.next()).isEqualTo("0001020304ff-1");
         assertThat(ids.next()).isEqualTo("0001020304ff-2");
     }
@@ -28,7 +28,7 @@ class RequestIdGeneratorTest {
     }
 
     @Test
-    void incomingIdIsTakenIfItIsOne() {
+    void validIncomingIdIsKeptAndInvalidIdIsReplaced() {
         assertThat(ids.accept("client-7")).isEqualTo("client-7");
         assertThat(ids.accept(null)).isEqualTo("0001020304ff-1");
         assertThat(ids.accept("a b")).isEqualTo("0001020304ff-2");
@@ -38,13 +38,13 @@ class RequestIdGeneratorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "a b", "a\tb", "a;b", "$(a)", "a\"b", "a\r\nSet-Cookie: x", "\u007f", "ä", "\0"})
-    void otherTextIsNoId(String text) {
+    void emptyIdOrIdWithUnsafeCharactersIsInvalid(String text) {
         assertThat(RequestIdGenerator.isValid(text)).isFalse();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"-", "0af7651916cd43dd8448eb211c80319c", "a/b:c@d=e+f_g.H"})
-    void harmlessTextIsAnId(String text) {
+    void idWithSafeCharactersIsValid(String text) {
         assertThat(RequestIdGenerator.isValid(text)).isTrue();
     }
 }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Lines on their way to a file and to collectors, which are servers of this test. */
+/** Tests log output to a file and to mock collectors. */
 @Timeout(60)
 class ServerLogOutputFactoryTest {
     @TempDir
@@ -63,7 +63,7 @@ class ServerLogOutputFactoryTest {
     }
 
     @Test
-    void httpReceivesJsonLinesWithTheSecretOfTheFile() throws IOException {
+    void httpOutputSendsJsonLinesWithAuthorizationFromFile() throws IOException {
         Path secret = Files.writeString(folder.resolve("secret"), "Bearer first\n");
         configure(
                 "logging.output=http",
@@ -149,7 +149,7 @@ class ServerLogOutputFactoryTest {
 
     @Test
     @Tag("ci")
-    void linesWaitForACollectorThatFailsAndTheProblemIsReportedOnce() {
+    void linesAreBufferedDuringCollectorOutageAndErrorIsReportedOnce() {
         ListAppender<ILoggingEvent> notices = new ListAppender<>();
         notices.start();
         HttpLogSender sender = new HttpLogSender(
@@ -187,7 +187,7 @@ class ServerLogOutputFactoryTest {
     }
 
     @Test
-    void anOutputThatDoesNotAnswerNeverBlocksAndDroppedLinesAreCounted() {
+    void stalledOutputNeverBlocksLoggingAndDroppedLinesAreCounted() {
         CountDownLatch answer = new CountDownLatch(1);
         ServerLogOutput stuck = new ServerLogOutput() {
             @Override
@@ -218,7 +218,7 @@ class ServerLogOutputFactoryTest {
     }
 
     @Test
-    void fullFilesAreCompressedAndTheOldestAreDeleted() throws IOException {
+    void rotatedFilesAreCompressedAndOldestAreDeleted() throws IOException {
         Path file = folder.resolve("logs/synap.log");
         configure(
                 "logging.output=file",
@@ -243,7 +243,7 @@ class ServerLogOutputFactoryTest {
         }
     }
 
-    /** Logs lines of 2 KB, which compression makes little smaller. */
+    /** Logs lines of 2 KB that compress poorly. */
     private void logRandom(int lines) {
         Random random = new Random(1);
         byte[] text = new byte[1000];
@@ -264,7 +264,7 @@ class ServerLogOutputFactoryTest {
     }
 
     @Test
-    void anOutputThatCannotBeUsedStopsTheStart() throws IOException {
+    void invalidLogOutputFailsStartup() throws IOException {
         Path notAFolder = Files.writeString(folder.resolve("file"), "");
         assertThatThrownBy(() -> configure("logging.output=file", "logging.file=" + notAFolder + "/synap.log"))
                 .isInstanceOf(IOException.class)

@@ -17,7 +17,7 @@ class CpuUsageTest {
     }
 
     @Test
-    void windowsSeeTheirSamplesOnly() {
+    void usageIsComputedOnlyFromSamplesWithinWindow() {
         CpuUsage usage = new CpuUsage(1, 0);
         for (int second = 1; second <= 600; second += 15) {
             // Idle for nine minutes, then busy.
@@ -29,7 +29,7 @@ class CpuUsageTest {
     }
 
     @Test
-    void eagerScraperDoesNotShortenTheWindow() {
+    void frequentSamplingDoesNotShortenWindow() {
         CpuUsage usage = new CpuUsage(1, 0);
         for (long millis = 1; millis <= 20_000; millis++) {
             usage.sample(millis * 1_000_000, millis * 500_000);

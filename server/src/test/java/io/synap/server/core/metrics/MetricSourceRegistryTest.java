@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a scrape shows, as text. */
+/** Tests the text output of a metrics scrape. */
 class MetricSourceRegistryTest {
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(350);
 
@@ -72,7 +72,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void batchIsShownAsOperationsOfItsMeanDuration() {
+    void batchIsRecordedAsOperationsWithItsMeanDuration() {
         commands.newKvTimer().record(KvOperationLabel.GET, 10, 4_000, null);
         commands.newKvTimer().record(KvOperationLabel.GET, 1, 600, null);
         List<String> lines = family("synap_kv_operation_duration_seconds");
@@ -89,7 +89,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void requestsAreShownByMethodRouteAndStatus() {
+    void httpRequestsAreExportedByMethodRouteAndStatus() {
 
         http.connectionOpened();
         http.connectionOpened();
@@ -125,7 +125,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void routesBeyondTheLimitAreCountedAsOne() {
+    void routesBeyondTheCardinalityLimitShareTheLabelOther() {
         for (int i = 0; i < 1_010; i++) {
             http.route("GET", "/" + i).record(200, 1, 0, 0, null);
         }
@@ -137,7 +137,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void respIsShown() {
+    void respCountersAreSummedAcrossEventLoops() {
         EventLoopCounters<RespCounterType> one = resp.newCounters();
         EventLoopCounters<RespCounterType> another = resp.newCounters();
         one.add(RespCounterType.CONNECTIONS_OPENED, 1);
@@ -161,7 +161,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void processAndVirtualMachineAreShown() {
+    void processAndJvmMetricsAreExported() {
         List<String> names =
                 lines().stream().map(line -> line.split(" ", -1)[0]).toList();
         assertThat(names)
@@ -180,7 +180,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void hostIsShownWhenWanted() {
+    void hostMetricsAreExportedWhenEnabled() {
         telemetry = telemetry("synap_", Map.of(), true);
         assertThat(lines().stream().map(line -> line.split(" ", -1)[0]))
                 .contains(
@@ -195,7 +195,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void prefixAndLabelsAreOnEveryMetricAndOwnLabelsWin() {
+    void prefixAndGlobalLabelsApplyWithoutOverridingMetricLabels() {
         telemetry = telemetry("acme_", Map.of("region", "eu", "operation", "x", "area", "x"), true);
         commands.newKvCounters().count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 1);
         telemetry.add(
@@ -211,7 +211,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void openMetricsNamesFamiliesWithoutTheEndingOfCounters() {
+    void openMetricsCounterFamilyNamesOmitTheTotalSuffix() {
         webSockets.newCounters().received(1, 20);
         assertThat(telemetry.scrape(ExpositionFormat.OPEN_METRICS))
                 .contains("""
@@ -226,7 +226,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void openMetricsShowsTheLatestTracedRequestOfEachBucket() {
+    void openMetricsExemplarIsTheLatestTracedRequestOfEachBucket() {
         SpanContext first = recordTraced(3_000_000);
         SpanContext slow = recordTraced(40_000_000);
         SpanContext latest = recordTraced(2_500_000);
@@ -260,7 +260,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void openMetricsIsForClientsThatPreferIt() {
+    void acceptHeaderSelectsOpenMetricsOrPrometheusFormat() {
         String prometheus = "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.4,*/*;q=0.1";
         assertThat(ExpositionFormat.preferred(prometheus)).isEqualTo(ExpositionFormat.OPEN_METRICS);
         assertThat(ExpositionFormat.preferred("Application/OpenMetrics-Text")).isEqualTo(ExpositionFormat.OPEN_METRICS);
@@ -273,7 +273,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void timerThatFiresLateIsADelayOfItsLoop() throws Exception {
+    void blockedEventLoopIncreasesItsDelayMetric() throws Exception {
         DefaultEventExecutorGroup loops = new DefaultEventExecutorGroup(2);
         try {
             telemetry.add(new EventLoopLagMetrics(loops));
@@ -305,7 +305,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void whatConsumersProcessIsSummedOverQueuesAndRooms() {
+    void processedEventsAreSummedOverQueuesAndRooms() {
         int ack = ResourceMetricFamily.QUEUE.operation("ack");
         PerResourceCounters queues = commands.newResourceCounters(ResourceMetricFamily.QUEUE);
         queues.count(queues.counterIndex("a".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 3);
@@ -323,7 +323,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void furtherSourcesAreShown() {
+    void sourceAddedAfterTheFirstScrapeIsExported() {
         telemetry.scrape(ExpositionFormat.PROMETHEUS);
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(3, "room", "a")));
         assertThat(family("synap_room_depth")).contains("synap_room_depth{room=\"a\"} 3.0");
@@ -341,7 +341,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void whatFailsIsLeftOutAndCounted() {
+    void failingSourceIsSkippedAndCountedAsAMetricsFailure() {
         telemetry.add(families -> {
             families.gauge("room_depth", "Depth.", points -> {
                 throw new IllegalStateException("no depth");

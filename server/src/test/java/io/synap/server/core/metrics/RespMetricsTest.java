@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What clients of the Redis protocol do is what the metrics say. */
+/** Tests that the metrics reflect the activity of RESP clients. */
 class RespMetricsTest {
 
     @Test

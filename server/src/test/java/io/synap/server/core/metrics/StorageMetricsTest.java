@@ -80,7 +80,7 @@ final class StorageMetricsTest {
     }
 
     @Test
-    void logAndSnapshotsAreShownOnceThereIsALog() throws Exception {
+    void walAndSnapshotMetricsAreExportedOnlyWithPersistence() throws Exception {
         telemetry.add(new PersistenceMetrics(null));
         assertThat(lines()).noneMatch(line -> line.contains("synap_log_"));
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is done with rooms, topics and groups over every protocol is what the metrics say, under few names. */
+/** Tests the room, topic and consumer group metrics on every protocol, and their label cardinality limits. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class StreamMetricsTest {
 
@@ -109,7 +109,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void theTimeOfProcessingIsThatFromTheLastDeliveryToTheAcknowledgement() throws Exception {
+    void processingDurationRunsFromLastDeliveryToAck() throws Exception {
         String family = "synap_event_processing_duration_seconds";
         redis(
                 "XADD r 1-1 f v",
@@ -146,7 +146,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void roomsAndTypesBeyondTheBoundShareOther() throws Exception {
+    void roomsAndEventTypesBeyondTheCardinalityLimitShareTheLabelOther() throws Exception {
         server.close();
         server = start("metrics.names_max=1");
         redis("XADD first * event " + "x".repeat(257));
@@ -169,7 +169,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void namesThatAreNotTextHaveLabelsOfTheirOwn() throws Exception {
+    void nonUtf8NamesGetDistinctEscapedLabels() throws Exception {
         // Inline commands hold any byte within quotes.
         String commands = """
             XADD "r\\xfe" * f v
@@ -198,7 +198,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void groupsNamedOtherAreAddedToTheOthers() throws Exception {
+    void groupNamedOtherIsMergedIntoTheOverflowSeries() throws Exception {
         server.close();
         server = start("metrics.names_max=1");
         redis("XADD other * f v", "XADD r * f v", "XGROUP CREATE other other 0", "XGROUP CREATE r workers 0");

@@ -42,7 +42,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void waitersLeaveFromEveryPositionOfTheWaitQueue() {
+    void waiterCanBeCancelledAtAnyPositionOfTheWaitQueue() {
         List<BlockedClientRegistry.Waiter> all = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             all.add(wait("w" + i, JOBS));
@@ -56,7 +56,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void whoWaitedLongestIsServedFirst() {
+    void waitersAreServedInFifoOrder() {
         wait("one", JOBS);
         wait("two", JOBS);
         wait("three", JOBS);
@@ -68,7 +68,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void whatIsTakenByAnotherLeavesTheWaiterInItsPlace() {
+    void waiterKeepsItsPositionWhenAnotherClientTakesTheMessage() {
         wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
@@ -81,7 +81,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void aWaiterThatLeavesWhileItIsWokenPassesItOn() {
+    void wakeUpOfACancelledWaiterGoesToTheNextWaiter() {
         BlockedClientRegistry.Waiter one = wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
@@ -92,7 +92,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void otherNamesAndKindsWakeNobody() {
+    void signalForAnotherNameOrResourceKindWakesNoWaiter() {
         wait("one", JOBS);
         messages = 1;
         waiters.ready(HashSlots.shardOf(MAIL), 0, Kind.QUEUE, MAIL);
@@ -101,7 +101,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void whoWaitsForSeveralNamesIsServedOnce() {
+    void waiterOnSeveralQueuesIsServedOnce() {
         waiters.add(Kind.QUEUE, List.of(JOBS, MAIL), loop::add, () -> take("both"));
         publish(MAIL, 2);
         publish(JOBS, 2);
@@ -111,7 +111,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void whatARoomGetsIsForEverybody() {
+    void roomEventWakesAllWaiters() {
         for (String name : List.of("one", "two")) {
             waiters.add(Kind.ROOM, List.of(JOBS), loop::add, () -> served.add(name));
         }
@@ -121,7 +121,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void whoMayTakeNothingNowLetsTheNextHaveItsTurn() {
+    void waiterThatCannotReceiveDoesNotBlockLaterWaiters() {
         waiters.add(Kind.QUEUE, List.of(JOBS), loop::add, () -> false);
         waiters.add(Kind.QUEUE, List.of(JOBS), loop::add, () -> false);
         wait("three", JOBS);
@@ -147,7 +147,7 @@ final class BlockedClientRegistryTest {
         assertThat(waiters.count(HashSlots.shardOf(JOBS))).isEqualTo(2);
     }
 
-    /** Waits without end, and moves to the end of the list each time it has received something. */
+    /** Registers a permanent waiter that moves to the end of the wait queue after each message. */
     private void stand(String name) {
         List<BlockedClientRegistry.Waiter> own = new ArrayList<>(1);
         own.add(waiters.add(Kind.QUEUE, List.of(JOBS), loop::add, () -> {

@@ -73,14 +73,14 @@ final class IdempotentWriteStamperTest {
         }
     }
 
-    /** There is capacity for nothing more. */
+    /** Leaves no free memory in the budget. */
     private void fill() {
         budget.change(1, EvictionPolicy.NOEVICTION);
         access.tick();
     }
 
     @Test
-    void writesOfARequestAreTheSamePartsWheneverItComes() {
+    void retriedRequestReturnsTheOriginalResultOfEachWrite() {
         for (int time = 0; time < 2; time++) {
             within(1);
             assertThat(write("a").number()).isEqualTo(1);
@@ -93,7 +93,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aFullHeapRefusesFurtherSessionsOfAShardThatHasMany() {
+    void heapPressureRejectsNewSessionsOnAShardWithManySessions() {
         for (int i = 1; i <= 256; i++) {
             access.bindSession(new IdempotencySequencer(new IdempotencySessionId(1, i), 1, 1));
             assertThat(write("a").applied()).isTrue();
@@ -121,7 +121,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aRepeatNeedsNoMemory() {
+    void retryIsDeduplicatedEvenWhenMemoryIsFull() {
         within(1);
         assertThat(write("a").applied()).isTrue();
         within(2);
@@ -138,7 +138,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void operationsThatHappenAsOneAreRefusedAsOne() {
+    void atomicBatchWithAStaleSequenceNumberIsRejectedEntirely() {
         within(1);
         assertThat(writeAll(false, "a", "b")).isTrue();
         // Only the shard of one of them is so far ahead that it does not remember the number any more.
@@ -152,7 +152,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aFailedConditionIsRememberedAlsoInFullMemory() {
+    void failedConditionalWriteIsDeduplicatedEvenWhenMemoryIsFull() {
         write("a");
         fill();
         within(1);
@@ -166,7 +166,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aFailedConditionThatIsForgottenIsDecidedAnew() {
+    void failedConditionIsReevaluatedOnRetryIfNoOpsAreNotRecorded() {
         write("a");
         IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
         first.forgetsNoOps(true);
@@ -179,7 +179,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void whatCannotBeRepeatedIsNotReached() {
+    void nonIdempotentBatchMethodsThrowInsideASession() {
         OperationBatch batch = new OperationBatch();
         batch.add(append("a"));
         within(1);
@@ -189,7 +189,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aRequestHasABoundOfOperations() {
+    void requestWithTooManyOperationsIsRejected() {
         OperationBatch batch = new OperationBatch();
         for (int i = 0; i <= IdempotencyLimits.PART_MAX; i++) {
             batch.add(append("k" + i % 100));
@@ -207,7 +207,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aReusedNumberIsNamedAsTheCause() {
+    void sequenceNumberReusedForAnotherCommandIsRejected() {
         within(1);
         assertThat(write("a").applied()).isTrue();
         within(1);

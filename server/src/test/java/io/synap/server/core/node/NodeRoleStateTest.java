@@ -79,7 +79,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void aReplicaNamesThePrimaryToWriters() {
+    void replicaRejectsWritesWithThePrimaryAddress() {
         DataNode node = node();
         node.become(ReplicationRole.REPLICA);
         ShardAccessor access = node.newAccess();
@@ -95,7 +95,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void onlyAPrimaryRemovesWhatHasExpired() {
+    void onlyThePrimaryDeletesExpiredKeys() {
         DataNode node = node();
         write(node.newAccess(), set("key", 1000));
         clock.advance(Duration.ofSeconds(2));
@@ -110,7 +110,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void aBatchWakesTheExpiryOfAnIdleNode() throws InterruptedException {
+    void batchWakesTheIdleExpirySweeper() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
             node.idleDetector.beginRound();
@@ -122,7 +122,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void theExpiryDoesNotSleepAfterABatchThatItMayHaveMissed() throws InterruptedException {
+    void batchJustBeforeTheExpirySweeperSleepsIsNotALostWakeUp() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
             node.idleDetector.beginRound();
@@ -132,9 +132,9 @@ final class NodeRoleStateTest {
         assertThat(sleeper.join(Duration.ofSeconds(30))).isTrue();
     }
 
-    /** The clock is read in each round, so that the test knows when there were some. */
+    /** The sweeper reads the clock in each cycle, so the test counts clock reads to detect cycles. */
     @Test
-    void expiredKeysAreInvisibleOnAReplicaAndStayThere() {
+    void replicaHidesExpiredKeysButDeletesThemOnlyAfterPromotion() {
         write(node().newAccess(), set("key", 1000));
         AtomicInteger reads = new AtomicInteger();
         Clock counted = ((InstantSource) () -> {
@@ -173,7 +173,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void aPromotionRenewsTheSessionsOfMembers() {
+    void promotionRenewsConsumerGroupSessions() {
         ShardAccessor access = node().newAccess();
         write(access, new TopicOperation.CreateTopic(Bytes.utf8("orders"), 4));
         write(
@@ -194,7 +194,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void aPrimaryStaysOneWhileItServes() {
+    void directTransitionFromPrimaryToReplicaIsRejected() {
         DataNode node = node();
         node.become(ReplicationRole.LOADING);
         assertThat(node.role()).isEqualTo(ReplicationRole.LOADING);
@@ -210,7 +210,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void aRoleChangesWhileNoShardIsInUse() throws InterruptedException {
+    void roleChangeWaitsForShardLocks() throws InterruptedException {
         DataNode node = node();
         node.become(ReplicationRole.PRIMARY);
         engine.shard(5).lock();
@@ -226,7 +226,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void whetherANodeWritesIsDecidedUnderTheLock() throws Exception {
+    void writeWaitingForAShardLockIsRejectedIfTheNodeFails() throws Exception {
         DataNode node = node();
         int shard = HashSlots.shardOf("key".getBytes(StandardCharsets.UTF_8));
         engine.shard(shard).lock();

@@ -95,7 +95,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void writesAreAdoptedWhileAScriptHoldsTheirShard() {
+    void adoptWritesSucceedsWhileAScriptLocksTheShard() {
         Client script = new Client();
         script.access.begin(1L, true);
         ShardTransaction paused = script.access.pause();
@@ -108,7 +108,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void theEventOfARefusedWriteDoesNotPassToTheNextOne() {
+    void keyspaceEventOfARejectedWriteDoesNotLeakToTheNextWrite() {
         OperationWriter refused = new OperationWriter().begin(OperationType.SET, Bytes.utf8("a"));
         OperationWriter next = new OperationWriter().begin(OperationType.SET, Bytes.utf8("b"));
         engine.fence(Long.numberOfTrailingZeros(shard("a")), true);
@@ -139,7 +139,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void onlyTheFirstWriteIsRefusedForLackOfMemory() {
+    void transactionMayOvercommitBoundedMemoryAfterItsFirstWrite() {
         budget.change(10_000, EvictionPolicy.NOEVICTION);
         client.access.tick();
         client.access.begin(-1L);
@@ -156,7 +156,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void transactionThatHasWrittenTooMuchBeginsNoFurtherCommand() {
+    void transactionOverItsByteLimitRejectsFurtherCommands() {
         node.limit(new TransactionSizeLimit(8 << 20));
         client.access.begin(shard("a"));
         assertThatThrownBy(() -> {
@@ -171,7 +171,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void roleChangesAfterATransactionThatHasMovedToAnotherThread() {
+    void roleChangeWaitsForATransactionResumedOnAnotherThread() {
         node.become(ReplicationRole.PRIMARY);
         client.access.begin(shard("a"), true);
         client.add("a", 1);
@@ -197,7 +197,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void volatilePolicySparesAKeyThatHasJustLostItsTtl() {
+    void volatilePolicyDoesNotEvictAKeyWhoseTtlWasJustRemoved() {
         budget.change(1 << 20, EvictionPolicy.VOLATILE_RANDOM);
         AtomicBoolean ended = new AtomicBoolean();
         CompletableFuture<Void> evicting = CompletableFuture.runAsync(

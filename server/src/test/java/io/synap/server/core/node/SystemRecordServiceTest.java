@@ -108,7 +108,7 @@ final class SystemRecordServiceTest {
     }
 
     @Test
-    void ofTwoAdministratorsTheSecondIsRefused() throws IOException {
+    void writeWithAStaleVersionIsRejected() throws IOException {
         try (Server server = Server.open(folder, files)) {
             SystemRecordService records = server.records();
             long read = join(records.put("user/ann", ONE, 0));
@@ -121,7 +121,7 @@ final class SystemRecordServiceTest {
     }
 
     @Test
-    void writeCompletesWhenItIsSynced() throws IOException {
+    void writeCompletesOnlyAfterFsync() throws IOException {
         try (Server server = Server.open(folder, files);
                 Closeable _ = files::release) {
             files.hold();
@@ -135,7 +135,7 @@ final class SystemRecordServiceTest {
     }
 
     @Test
-    void listenersKnowOfAChangeBeforeItsWriterDoes() throws IOException {
+    void listenersAreNotifiedBeforeTheWriteCompletes() throws IOException {
         try (Server server = Server.open(folder, files)) {
             List<String> changed = new CopyOnWriteArrayList<>();
             server.records().onChange(changed::add);
@@ -147,7 +147,7 @@ final class SystemRecordServiceTest {
     }
 
     @Test
-    void atTheLimitOnlyNewRecordsAreRefused() throws IOException {
+    void sizeLimitRejectsNewRecordsButAllowsUpdates() throws IOException {
         try (Server server = Server.open(folder, files)) {
             SystemRecordService records = server.records();
             Bytes large = Bytes.of(new byte[SystemRecordService.VALUE_BYTES_MAX]);

@@ -12,7 +12,7 @@ final class UnackedDeliveryTrackerTest {
     /** If each removal checked the other messages, this would take many minutes. */
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aMessageIsRemovedWithoutCheckingTheOthers() {
+    void removingADeliveryDoesNotScanTheOtherDeliveries() {
         int messages = 300_000;
         UnackedDeliveryTracker.Holder holder =
                 new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
@@ -25,9 +25,9 @@ final class UnackedDeliveryTrackerTest {
         assertThat(holder.close()).containsExactly(new UnackedDeliveryTracker.Delivery(messages, 1));
     }
 
-    /** They return to their queue in slices, and other consumers receive in between. */
+    /** Order matters because the messages are requeued in batches, and other consumers receive in between. */
     @Test
-    void theMessagesOfASubscriptionThatEndsAreInTheirOrder() {
+    void closeReturnsUnackedDeliveriesInIdOrder() {
         UnackedDeliveryTracker.Holder holder =
                 new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= 1_000; id++) {
@@ -40,7 +40,7 @@ final class UnackedDeliveryTrackerTest {
     }
 
     @Test
-    void aLateReportOfANackKeepsTheNextDelivery() {
+    void lateNackNotificationDoesNotUntrackTheRedelivery() {
         UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
         NativeByteString name = new NativeByteString().set("q");
         UnackedDeliveryTracker.Holder first = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});

@@ -55,9 +55,9 @@ final class WalSpaceGuardTest {
         return new DataNode(engine, persistence.log(), true, budget, Clock.systemUTC(), new SplittableRandom(1));
     }
 
-    /** Large records may fill the memory beside the ring; small ones do not go there. */
+    /** Large records may fill the memory outside the ring buffer; small records do not use that memory. */
     @Test
-    void smallOperationsWaitForNoLargeOnes() throws IOException {
+    void smallWritesSucceedWhileTheLargeRecordBufferIsFull() throws IOException {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, files);
@@ -85,7 +85,7 @@ final class WalSpaceGuardTest {
     }
 
     @Test
-    void onlyTheNoOpOfARetryUsesTheSpaceThatIsReservedForDeletes() throws IOException {
+    void fullWalRecordsNoOpsOnlyForRetriedRequests() throws IOException {
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, new DiskFileStore())) {
             WriteAheadLog full = (WriteAheadLog) Proxy.newProxyInstance(
@@ -108,7 +108,7 @@ final class WalSpaceGuardTest {
     }
 
     @Test
-    void manyRecordsAfterOneLookDoNotStopTheServer() throws IOException {
+    void manyWritesAfterASingleSpaceCheckDoNotFailTheNode() throws IOException {
         long written = 0;
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, new DiskFileStore())) {

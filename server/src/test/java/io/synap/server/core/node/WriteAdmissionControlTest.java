@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** How much memory an operation needs, and what is evicted for it. */
+/** Tests the memory admission of writes and the evictions that they cause. */
 final class WriteAdmissionControlTest {
     private static final int VALUE_BYTES_MAX = 1 << 20;
     private static final int BIG = 500_000;
@@ -81,7 +81,7 @@ final class WriteAdmissionControlTest {
                         List.of(new Field(Bytes.utf8("data"), zeros(length))))));
     }
 
-    /** What became of it: null when it was done. */
+    /** Applies the operation and returns its error code, or null on success. */
     private @Nullable ErrorCode write(Operation operation) {
         OperationBatch batch = new OperationBatch();
         batch.add(operation);
@@ -106,7 +106,7 @@ final class WriteAdmissionControlTest {
         }
     }
 
-    /** A large value and a thousand small ones; there is capacity for so much more. */
+    /** Stores one large value and 1,000 small values, and sets a memory limit that leaves {@code free} bytes. */
     private void fill(EvictionPolicy policy, long free) {
         write(set("big", BIG));
         for (int i = 0; i < 1000; i++) {
@@ -133,7 +133,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void whatIsRefusedEvictsNothing() {
+    void rejectedWriteEvictsNoKeys() {
         fill(EvictionPolicy.ALLKEYS_LRU, 1000);
         assertThat(write(new KvOperation.SetRange(Bytes.utf8("x"), VALUE_BYTES_MAX, zeros(1))))
                 .isEqualTo(ErrorCode.VALUE_TOO_LARGE);
@@ -161,7 +161,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void whatIsThereAlreadyEvictsNothing() {
+    void creatingAnExistingResourceEvictsNoKeys() {
         List<Operation> creations = List.of(
                 new StreamOperation.Configure(ROOM, StreamOperation.Mode.CREATE, new Settings(null, null, null, null)),
                 new SharedGroupOperation.Create(
@@ -184,7 +184,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void anExclusiveGroupThatExistsNeedsNoMemory() {
+    void duplicateGroupCreationReportsGroupExistsEvenWhenMemoryIsFull() {
         TopicService topics = new TopicService(access, new TopicLimits(64, 200, 40, 5));
         topics.createTopic(ROOM, 1, new Settings(null, null, null, null));
         Runnable create = () -> topics.groups()
@@ -199,7 +199,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void aWriteWaitsIfOnlyTheKeysOfAScriptsShardWouldBeEnough() {
+    void writeWaitsIfEvictionNeedsAShardLockedByAScript() {
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         int held = HashSlots.shardOf(Bytes.utf8("big").toArray());
         assertThat(HashSlots.shardOf(Bytes.utf8("x").toArray())).isNotEqualTo(held);
@@ -220,7 +220,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void whatGrowsIsNotEvictedForItself() {
+    void appendDoesNotEvictItsOwnKey() {
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         assertThat(write(new KvOperation.Append(Bytes.utf8("big"), zeros(60_000))))
                 .isNull();
@@ -237,7 +237,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void aLoweredMaximumIsReachedStepByStep() {
+    void loweredMemoryLimitEvictsIncrementally() {
         for (int i = 0; i < 2000; i++) {
             write(set("k" + i, 100));
         }
@@ -252,7 +252,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void whatIsAtItsBoundGoesOnWhenMemoryIsFull() {
+    void cappedQueueAndRoomAcceptWritesWhenMemoryIsFull() {
         write(new QueueOperation.Configure(
                 QUEUE,
                 QueueOperation.Mode.CREATE,
@@ -272,7 +272,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void messagesLeaveKeysTheirShare() {
+    void messagesEvictKeysOnlyUpToTheMessageMemoryShare() {
         write(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         budget.setMessagingPercentMax(50);

@@ -61,7 +61,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void whatIsNotSyncedWaitsWithAllThatCameLater() {
+    void unsyncedNotificationHoldsBackLaterNotifications() {
         synced = 10;
         notices.offer(notice(KeyspaceEventType.SET, "a", "E$", 10));
         notices.offer(notice(KeyspaceEventType.SET, "b", "E$", 11));
@@ -79,7 +79,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void manyAreReportedInSteps() {
+    void largeBacklogIsPublishedInSeveralEventLoopTasks() {
         for (int i = 0; i < 1000; i++) {
             notices.offer(notice(KeyspaceEventType.SET, "k" + i, "K$", 0));
         }
@@ -95,7 +95,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void moreThanTheQueueHoldsIsDroppedAndCounted() {
+    void queueOverflowDropsAndCountsNotifications() {
         String large = "x".repeat(60_000);
         int offered = 0;
         while (notices.dropped() == 0) {
@@ -116,7 +116,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void nothingIsWantedWithoutChannelOrKindOrAudience() {
+    void notificationsRequireAChannelFlagAnEventClassAndASubscriber() {
         for (String letters : List.of("", "A", "KE", "nm", "Km")) {
             notices.enable(KeyspaceEventFlags.parse(letters).orElseThrow());
             assertThat(notices.enabledFlags() != 0).as(letters).isEqualTo(letters.equals("Km"));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class KeyspaceNotificationRecorderTest {
     @Test
-    void aReadThatIsRefusedBeforeItsOperationDoesNotMakeTheNextWriteAMiss() throws IOException {
+    void rejectedReadDoesNotCauseAKeymissEventOnTheNextWrite() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 KeyspaceNotificationCollector published = new KeyspaceNotificationCollector(server.node());
                 RawRespConnection client = new RawRespConnection(server.port())) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The same commands to Synap and to Redis 7.0, and both publish the same events, in the same order. */
+/** Sends the same commands to Synap and Redis 7.0, and checks that both publish the same events in the same order. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class KeyspaceNotificationsTest {
@@ -66,7 +66,7 @@ class KeyspaceNotificationsTest {
         published.close();
     }
 
-    /** All events, and two of the other choices. */
+    /** Returns the flags for all events, and two other flag combinations. */
     static Stream<String> flags() {
         List<String> others = new ArrayList<>(List.of("KEA", "K$n", "Egx", "Etm", "KEm", "A", "KE", "Klshzd"));
         Collections.shuffle(others, new SplittableRandom(SEED));
@@ -75,7 +75,7 @@ class KeyspaceNotificationsTest {
 
     @ParameterizedTest
     @MethodSource("flags")
-    void everyRandomSessionTellsTheSame(String flags) throws IOException {
+    void randomCommandsPublishTheSameEventsAsRedis(String flags) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
         List<List<String>> commands = new ArrayList<>();
         commands.addAll(RedisComparisonTest.randomSession(random).subList(0, 4000));
@@ -85,7 +85,7 @@ class KeyspaceNotificationsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/resp/comparison.txt", "/resp/comparison-streams.txt"})
-    void everyScriptTellsTheSame(String script) throws IOException {
+    void commandScriptsPublishTheSameEventsAsRedis(String script) throws IOException {
         // CLIENT is left out, which would end the listening connection.
         compare(
                 "KEAnm",
@@ -95,13 +95,13 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void everyEventOfOneScriptTellsTheSame() throws IOException {
+    void scriptCoveringAllEventTypesPublishesTheSameEventsAsRedis() throws IOException {
         compare("KEAnm", RedisComparisonTest.script("/resp/comparison-notifications.txt"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"sorted-sets", "geo", "sort"})
-    void sortedSetsHaveTheEventsOfRedis(String family) throws IOException {
+    void sortedSetGeoAndSortCommandsPublishTheSameEventsAsRedis(String family) throws IOException {
         // A transaction would queue the marker that ends each chunk.
         compare(
                 "EA",
@@ -111,7 +111,7 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void settingIsShownTheSame() throws IOException {
+    void configSetAndGetOfNotificationFlagsMatchRedis() throws IOException {
         RedisProcess peer = peer();
         try (RawRespConnection ours = new RawRespConnection(server.port());
                 RawRespConnection theirs = new RawRespConnection(peer.port())) {
@@ -126,7 +126,7 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void expiredKeysAreReportedOnceAndBeforeWhatTakesTheirPlace() throws IOException {
+    void expiredEventIsPublishedOnceAndBeforeTheKeyIsRecreated() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("CONFIG", "SET", "notify-keyspace-events", "Exn$g");
             client.call("SET", "a", "1", "PX", "1");
@@ -174,7 +174,7 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void nothingIsReportedUnlessItIsAskedFor() throws IOException {
+    void onlyEnabledEventsArePublished() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("SET", "a", "1");
             client.call("CONFIG", "SET", "notify-keyspace-events", "KEA");
@@ -190,7 +190,7 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void changesOfOneKeyByManyClientsAreReportedInTheirOrder() throws Exception {
+    void concurrentWritesToAKeyAreNotifiedInOrder() throws Exception {
         int rounds = 2000;
         try (RawRespConnection setup = new RawRespConnection(server.port())) {
             setup.call("CONFIG", "SET", "notify-keyspace-events", "K$g");
@@ -263,7 +263,7 @@ class KeyspaceNotificationsTest {
         }
     }
 
-    /** Changes a key so that this is certainly published. */
+    /** Changes a marker key in a way that always publishes a notification. */
     private static void mark(RawRespConnection client, String marker, String flags) throws IOException {
         client.call("CONFIG", "SET", "notify-keyspace-events", "E$");
         client.call("SET", marker, "");
@@ -272,7 +272,7 @@ class KeyspaceNotificationsTest {
         client.call("CONFIG", "SET", "notify-keyspace-events", flags);
     }
 
-    /** What Redis published until that key was set. */
+    /** Returns the notifications that Redis published before the marker key was set. */
     private static List<String> until(RawRespConnection listener, String marker) throws IOException {
         List<String> told = new ArrayList<>();
         while (true) {

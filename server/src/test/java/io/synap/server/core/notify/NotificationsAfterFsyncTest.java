@@ -58,7 +58,7 @@ class NotificationsAfterFsyncTest {
     }
 
     @Test
-    void nothingIsReportedBeforeItIsSynced() throws IOException {
+    void notificationsArePublishedOnlyAfterFsync() throws IOException {
         try (RespTestServer server = start();
                 KeyspaceNotificationCollector published = new KeyspaceNotificationCollector(server.node());
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -90,7 +90,7 @@ class NotificationsAfterFsyncTest {
     }
 
     @Test
-    void expiredKeysAreNotReportedBeforeThatIsSynced() throws IOException {
+    void expiredEventIsPublishedOnlyAfterFsync() throws IOException {
         try (RespTestServer server = start();
                 KeyspaceNotificationCollector published = new KeyspaceNotificationCollector(server.node());
                 RawRespConnection client = new RawRespConnection(server.port())) {

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** With the default settings, and a server that the test plays. */
+/** Tests the monitor with default settings and a fake server probe. */
 class PerformanceMonitorTest {
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 16 << 20));
     private final DataNode node = new DataNode(
@@ -70,7 +70,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void regressionsHaveThreeLevelsAndLeaveWithTheirWindow() {
+    void regressionsHaveThreeSeveritiesAndExpireWithTheWindow() {
         server.run("kv.get", 30, 12);
         server.run("kv.set", 30, 12.1);
         server.run("kv.incr", 30, 12.6);
@@ -87,7 +87,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void fewSamplesAndMicrosecondsAreNoRegression() {
+    void tooFewSamplesOrSubMillisecondLatencyRaiseNoRegression() {
         json(monitor.setBaseline("kv.set", 0.002));
         server.run("kv.get", 29, 900);
         server.run("kv.set", 1000, 0.9);
@@ -99,7 +99,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void processorsAreJudgedOnlyAfterTheFirstWindow() {
+    void cpuUsageIsEvaluatedOnlyAfterTheFirstWindow() {
         pass(6, 85, 99);
         assertThat(findings()).isEmpty();
 
@@ -111,7 +111,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void aFullCacheIsNoFindingButAFullDiskIs() {
+    void fullDiskIsReportedButFullMemoryOnlyWithoutEviction() {
         server.data = new PerformanceProbe.Usage(99, 100);
         server.evicts = true;
         server.disk = new PerformanceProbe.Usage(91, 100);
@@ -122,7 +122,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void anErrorRateNeedsEnoughRequests() {
+    void errorRateIsReportedOnlyAboveAMinimumRequestCount() {
         server.requests = 29;
         server.faults = 3;
         assertThat(findings()).isEmpty();
@@ -142,7 +142,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void aCaptureLeavesOutWhatWaitsOrIsRare() {
+    void baselineCaptureSkipsBlockingAndRareOperations() {
         server.run("queue.publish", 30, 2);
         server.run("queue.receive", 30, 800);
         server.run("GET /api/v1/changes", 30, 800);
@@ -169,7 +169,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void aCustomHistogramHasTheBaselineOfItsFirstWord() {
+    void customHistogramBaselineIsChosenByNamePrefix() {
         Double[] slow = Collections.nCopies(15, 0.008).toArray(Double[]::new);
         record("histogram", "validation_seconds", Map.of("form", "a"), slow);
         record("histogram", "validation_seconds", Map.of("form", "b"), slow);
@@ -179,7 +179,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void rulesSeeTheGrowthOfACounterAlsoAfterItWasDeleted() {
+    void counterIncreaseIsCorrectAfterDeleteAndRecreate() {
         record("counter", "orders_total", Map.of(), 100.0);
         pass(7, 1, 1);
         record("counter", "orders_total", Map.of(), 3.0);
@@ -191,7 +191,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void whatPrometheusCouldNotReadIsRefused() {
+    void customMetricThatIsInvalidInPrometheusIsRejected() {
         record("gauge", "load", Map.of(), -1.0);
 
         Map.<String, Runnable>of(
@@ -211,7 +211,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void atTheLimitOnlyFurtherSeriesAreRefused() {
+    void seriesLimitRejectsNewSeriesButAllowsUpdates() {
         IntStream.range(0, 1000).forEach(user -> record("counter", "visits_total", Map.of("user", "u" + user), 1.0));
 
         assertThatThrownBy(() -> record("gauge", "load", Map.of(), 1.0)).hasMessageContaining("custom_series_max");
@@ -223,7 +223,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void thePageShowsLabelsAsText() {
+    void htmlPageEscapesLabelValues() {
         record("gauge", "load", Map.of("host", "<script>{}"), 1.0);
         pass(2, 1, 1);
 

@@ -34,7 +34,7 @@ class PerformanceTest {
 
     private final TestHttpClient client = new TestHttpClient();
 
-    @SuppressWarnings("NullAway.Init") // Each test starts it with its own settings.
+    @SuppressWarnings("NullAway.Init") // Each test starts the server with its own settings.
     private TestServer server;
 
     private String key = "";
@@ -62,7 +62,7 @@ class PerformanceTest {
     }
 
     @Test
-    void baselinesSurviveARestartAndNothingStartsTheLogAnalysis() throws Exception {
+    void baselinesSurviveARestartWithoutStartingLogAnalysis() throws Exception {
         server = TestServer.of(SynapServer.start(config("performance.samples_min=3")));
         for (int i = 0; i < 3; i++) {
             done("PUT /api/v1/kv/a 1");
@@ -89,7 +89,7 @@ class PerformanceTest {
     }
 
     @Test
-    void fullMemoryIsAFaultAndMistakesOfClientsAreNot() throws Exception {
+    void outOfMemoryCountsAsAServerFaultButClientErrorsDoNot() throws Exception {
         server = TestServer.of(
                 SynapServer.start(config("memory.max=16mb", "memory.policy=noeviction", "persistence.enabled=false")));
         for (String wrong :
@@ -158,7 +158,7 @@ class PerformanceTest {
     }
 
     @Test
-    void whoMayNotReadMetricsLearnsOnlyTheStatus() throws Exception {
+    void clientWithoutMetricsPermissionSeesOnlyTheHealthStatus() throws Exception {
         server = TestServer.of(
                 SynapServer.start(config("auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN))));
         assertThat(done("GET /health/metrics").fieldNames()).toIterable().containsExactly("status");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ProfileCallTreeTest {
     @Test
-    void recursionCountsOnce() {
+    void recursiveFrameCountsOnceInTheTotal() {
         ProfileCallTree tree = new ProfileCallTree(100);
         tree.add("main", List.of("a", "b", "a"), 3);
         tree.add("main", List.of("a", "b"), 5);
@@ -20,7 +20,7 @@ class ProfileCallTreeTest {
     }
 
     @Test
-    void limitsKeepTheWeight() {
+    void truncationMovesSampleWeightToAnOmittedFrame() {
         ProfileCallTree tree = new ProfileCallTree(4);
         tree.add("main", List.of("a", "heavy"), 100);
         for (int i = 0; i < 10; i++) {
@@ -32,7 +32,7 @@ class ProfileCallTreeTest {
     }
 
     @Test
-    void namesStayText() {
+    void threadNamesAreEscapedInFlameGraphAndCollapsedOutput() {
         ProfileCallTree tree = new ProfileCallTree(100);
         tree.add("</script><b>;\n", List.of("a"), 1);
         assertThat(FlameGraph.page(JsonNodeFactory.instance.objectNode(), tree))

@@ -48,7 +48,7 @@ class ProfilerTest {
     }
 
     @Test
-    void aNearlyFullFolderIsRefused() {
+    void profilingIsRejectedWhenDiskSpaceIsLow() {
         assertThatThrownBy(() -> Profiler.ensureDiskSpace(64 << 20)).hasMessage("64 MiB are free, but 192 are needed");
     }
 
@@ -60,7 +60,7 @@ class ProfilerTest {
 
     @Test
     @Tag("ci")
-    void allocationsEndInTheirType() throws IOException {
+    void allocationStackEndsWithTheAllocatedType() throws IOException {
         assertThat(profileOfWork("alloc").get("collapsed").asText()).contains("ProfilerTest.work;new long[] ");
     }
 
@@ -78,7 +78,7 @@ class ProfilerTest {
     @ParameterizedTest
     @EnumSource
     @Tag("ci")
-    void recordingHasOnlySamples(JfrSampleType sampleType, @TempDir Path folder) throws IOException {
+    void jfrRecordingContainsOnlySampleEvents(JfrSampleType sampleType, @TempDir Path folder) throws IOException {
         Path file = folder.resolve("recording.jfr");
         RecordedProfile profile = new RecordedProfile(sampleType);
         try (Recording recording = new Recording()) {

@@ -105,7 +105,10 @@ class QuotaCountingClusterTest {
         return QuotaSettlement.clientId(new ReplicationSecret(""), account(credential));
     }
 
-    /** A node reports its clients in the order of their requests, so one that it reports later marks the end. */
+    /**
+     * Returns the reported tokens. A node reports its clients in request order, so a later client serves as an end
+     * marker.
+     */
     private int reportedTokens() throws IOException {
         String marker = newKey();
         for (TestServer node : nodes()) {
@@ -174,7 +177,7 @@ class QuotaCountingClusterTest {
     }
 
     @Test
-    void gridCarriesNeitherKeyNorAccountNorAddress() throws IOException {
+    void quotaReportsContainNoApiKeyAccountOrIpAddress() throws IOException {
         Supplier<List<byte[]>> messages = grid.capture();
         cluster.request(cluster.leader(), "GET", "/kv/here/exists", "", key).join();
 

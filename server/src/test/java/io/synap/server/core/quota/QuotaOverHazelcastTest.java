@@ -86,7 +86,7 @@ class QuotaOverHazelcastTest {
     }
 
     @Test
-    void quotaThatIsSpentOnOneNodeIsMissingOnAnother() throws IOException {
+    void quotaSpentOnOneNodeIsEnforcedOnAnotherNode() throws IOException {
         TestServer first = start("first", seedPort);
         TestServer second = start("second", TestPorts.free());
         awaitDelivery(first.grid(), second.grid());

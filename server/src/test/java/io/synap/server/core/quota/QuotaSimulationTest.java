@@ -51,7 +51,7 @@ final class QuotaSimulationTest {
                 "2000 2000 2000 2000 2000 2000 2000 2000 2000",
                 "3000 500 500 20 20 20 0 0 0"
             })
-    void clientAboveItsRateGetsItOnceForEveryDistributionOfItsLoad(String offered) {
+    void clusterWideRateIsEnforcedForEveryLoadDistribution(String offered) {
         cluster = new SimulatedQuotaCluster(rates(offered).length, DEFAULT, SEED);
         var _ = cluster.run(3_000, rates(offered));
 
@@ -86,7 +86,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void slowQuotaIsSpentOnceAcrossNodes() {
+    void slowlyRefillingQuotaIsSharedAcrossNodes() {
         cluster = new SimulatedQuotaCluster(3, PUBLIC, SEED);
         assertThat(cluster.send(0, 60)).isEqualTo(60);
         cluster.idle(200);
@@ -110,7 +110,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void debtShowsAsNoRemainingRequestsAndTheAnnouncedWaitSuffices() {
+    void overdrawnQuotaReportsZeroRemainingAndASufficientRetryDelay() {
         cluster = new SimulatedQuotaCluster(3, PUBLIC, SEED);
         assertThat(cluster.send(0, 100) + cluster.send(1, 100)).isEqualTo(200);
         cluster.idle(200);
@@ -125,7 +125,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void eachSideOfASplitAllowsTheFullRateAndNothingIsOwedAfterTheMerge() {
+    void eachNetworkPartitionAllowsTheFullRateWithNoDebtAfterHealing() {
         cluster.split(0, 0, 1);
         long[] admitted = cluster.run(SECONDS * 1_000L, 3_000, 3_000, 3_000);
         assertThat((admitted[0] + admitted[1]) / SECONDS).isBetween(950L, 1_100L);
@@ -157,7 +157,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void wrongReportsLeaveTheShareAndEndWithinTwoSeconds() {
+    void inflatedReportsPreserveTheNodeShareAndExpireWithinTwoSeconds() {
         long admitted = 0;
         for (int i = 0; i < 300; i++) {
             assertThat(cluster.ledger(0).settle(report(Integer.MAX_VALUE))).isTrue();
@@ -187,7 +187,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void idleNodesReportNothingAndNoReportIsReportedAgain() {
+    void idleNodesSendNoReportsAndReportsAreNotRebroadcast() {
         cluster.idle(1_000);
         assertThat(cluster.reports).isZero();
 
@@ -197,7 +197,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void eachClassIsReportedWithItsCostAndWithoutRefunds() {
+    void reportContainsTheCostOfEachRequestClassMinusRefunds() {
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge forwarded = new QuotaCharge(limiter);
         for (RateLimitClass limitClass : RateLimitClass.values()) {
@@ -229,7 +229,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void wrongRefundsAdmitNoMoreThanOneNodeAlone() {
+    void inflatedRefundCannotExceedTheSingleNodeLimit() {
         assertThat(cluster.send(0, 200)).isEqualTo(100);
         assertThat(cluster.ledger(0).settle(report(Integer.MIN_VALUE))).isTrue();
         assertThat(cluster.send(0, 1)).isZero();
@@ -252,7 +252,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void clientsOfOtherNodesDoNotEvictTheLimitOfALocalOne() {
+    void remoteClientsDoNotEvictTheQuotaOfALocalClient() {
         assertThat(cluster.send(0, 101)).isEqualTo(100);
         ByteBuffer others = ByteBuffer.allocate(3 * QuotaLedger.CLIENTS_MAX * QuotaLedger.ENTRY_BYTES);
         while (others.hasRemaining()) {

@@ -12,7 +12,7 @@ final class RateLimiterRegistryTest {
             new RateLimiterRegistry(new RateLimitSettings(HOURLY, 4, new Rate(1, 3600, 1)));
 
     @Test
-    void classesHaveTheirCosts() {
+    void eachRequestClassConsumesItsTokenCost() {
         ClientRateLimiter limiter = limiters.of("ann");
         assertThat(limiter.policyHeader(RateLimitClass.GENERAL)).isEqualTo("\"default\";q=10;w=36000");
         assertThat(limiter.stateHeader(RateLimitClass.GENERAL)).isEqualTo("\"default\";r=10;t=0");
@@ -30,7 +30,7 @@ final class RateLimiterRegistryTest {
     }
 
     @Test
-    void fullQuotasAreForgottenAndOthersAreKept() {
+    void fullTokenBucketsAreEvictedAndUsedBucketsAreKept() {
         ClientRateLimiter used = limiters.of("used");
         assertThat(used.tryAcquire(RateLimitClass.GENERAL)).isTrue();
         ClientRateLimiter unused = limiters.of("unused");
@@ -54,7 +54,7 @@ final class RateLimiterRegistryTest {
     }
 
     @Test
-    void anExpensiveRequestIsPossibleWithASmallQuota() {
+    void expensiveRequestIsAdmittedEvenIfItsCostExceedsTheBurst() {
         RateLimiterRegistry small = new RateLimiterRegistry(new RateLimitSettings(new Rate(1, 1, 2), 10, HOURLY));
         assertThat(small.of("ann").tryAcquire(RateLimitClass.EXPENSIVE)).isTrue();
     }

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The server's limits on requests, with the preset for the internet: 100 requests in 15 minutes from one address. */
+/** Tests rate limiting with the {@code public} preset: 100 requests in 15 minutes per address. */
 final class RequestLimitTest {
     private static TestServer start(String... sets) throws Exception {
         List<String> all = new ArrayList<>(List.of("persistence.enabled=false", "http.port=0", "resp.port=0"));
@@ -74,7 +74,7 @@ final class RequestLimitTest {
     }
 
     @Test
-    void aCommandThatTheFastPathLeavesToTheParserCountsOnce() throws Exception {
+    void commandThatFallsBackFromTheFastPathIsChargedOnce() throws Exception {
         TestServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
         try (Closeable _ = server::close;
                 RespClient redis = new RespClient(server.respPort())) {
@@ -95,16 +95,16 @@ final class RequestLimitTest {
     }
 
     @Test
-    void withoutLimitsNothingIsCounted() throws Exception {
+    void rateLimitHeaderIsAbsentWhenRateLimitingIsOff() throws Exception {
         TestServer server = start();
         try (Closeable _ = server::close) {
             assertThat(header(get(server, "/api/v1/kv/k/exists"), "RateLimit")).isEmpty();
         }
     }
 
-    /** A command in steps, such as KEYS on many keys, counts once. */
+    /** A command that runs incrementally, such as KEYS on many keys, counts once. */
     @Test
-    void aLongCommandCountsOnce() throws Exception {
+    void incrementalKeysCommandIsChargedOnce() throws Exception {
         TestServer server =
                 start("rate_limit.enabled=true", "rate_limit.requests_per_second=1", "rate_limit.burst_size=1000000");
         try (Closeable _ = server::close;
@@ -127,7 +127,7 @@ final class RequestLimitTest {
     }
 
     @Test
-    void commandsThatSearchEverythingAreExpensive() {
+    void fullScanCommandsAreInTheExpensiveClass() {
         assertThat(CommandCatalogue.ALL.stream()
                         .filter(each -> each.rateLimitClass() == RateLimitClass.EXPENSIVE)
                         .map(CommandSpec::name))

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class CidrRangeTest {
     @Test
-    void containsTheAddressesWithItsFirstBits() {
+    void rangeContainsOnlyAddressesWithItsPrefix() {
         assertThat(CidrRange.of("10.1.0.0/15").contains("10.0.255.255")).isTrue();
         assertThat(CidrRange.of("10.1.0.0/15").contains("10.2.0.0")).isFalse();
         assertThat(CidrRange.of("192.0.2.7").contains("192.0.2.7")).isTrue();
@@ -22,7 +22,7 @@ final class CidrRangeTest {
     }
 
     @Test
-    void otherTextsAreRefused() {
+    void malformedCidrIsRejected() {
         for (String text : List.of("", "localhost", "10.0.0.0/33", "10.0.0.0/-1", "10.0.0.0/", "10.0.0/8", "::/129")) {
             assertThatThrownBy(() -> CidrRange.of(text)).as(text).hasMessageContaining("is not a network");
         }

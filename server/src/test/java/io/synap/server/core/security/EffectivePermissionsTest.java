@@ -37,14 +37,14 @@ final class EffectivePermissionsTest {
         "inbox-${user}, inbox-a*b, false",
         "inbox-${user}, inbox-ann, true",
     })
-    void aPatternIsAllowedIfAllItsNamesAre(String granted, String pattern, boolean allowed) {
+    void patternIsAllowedOnlyIfTheGrantCoversEveryMatchingChannel(String granted, String pattern, boolean allowed) {
         EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("pubsub:" + granted, List.of("read"))), "ann");
         assertThat(mayRead(permissions, pattern)).isEqualTo(allowed);
     }
 
     @Test
-    void noUserNameCoversAWildcard() {
+    void userNameSubstitutedIntoAGrantIsNeverAWildcard() {
         List<PermissionGrant> own = List.of(PermissionGrant.of("pubsub:inbox.${user}", List.of("read")));
         for (String user : List.of("*", ">", "\u0001\u0002", "\u00ff", "\u00ff\u00ff")) {
             EffectivePermissions permissions = EffectivePermissions.of(own, user);
@@ -61,7 +61,7 @@ final class EffectivePermissionsTest {
         "synap-audit-2026, false",
         "synap-audi, true",
     })
-    void anEarlierAuditLogStaysHidden(String room, boolean allowed) {
+    void currentAndFormerAuditRoomsAreDenied(String room, boolean allowed) {
         EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("stream", List.of("read"))), "ann");
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
@@ -85,7 +85,7 @@ final class EffectivePermissionsTest {
         "*, stream:{logs}:*, READ, {logs}:catalogue, true",
         "*, stream, READ, {logs}:catalogue, false",
     })
-    void onlyAGrantThatNamesTheRoomsOfLogsChangesThemOrShowsTheirSecrets(
+    void writingLogRoomsOrReadingTheirSecretsNeedsAnExplicitGrant(
             String ofOwner, String ofKey, Permission permission, String room, boolean allowed) {
         EffectivePermissions key = EffectivePermissions.of(List.of(PermissionGrant.of(ofKey, List.of("*"))), "ann")
                 .within(EffectivePermissions.of(List.of(PermissionGrant.of(ofOwner, List.of("*"))), "ann"))

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A narrow grant allows all that it names and no more, also after it has changed. */
+/** Tests that a narrow grant allows exactly the resources that it names, also after it changes. */
 @Timeout(60)
 final class NarrowGrantTest {
     private static final String ADMIN_KEY = "the key of the administrator";
@@ -90,7 +90,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void subscriptionUnderAGrantThatIsWithdrawnBeforeTheNextCheckIsReported() {
+    void grantAddedAndRevokedBetweenChecksIsDetectedForASubscription() {
         AtomicReference<EffectivePermissions> rights = new AtomicReference<>(EffectivePermissions.NONE);
         ConnectionAuthState connection = new ConnectionAuthState(changing(rights::get), "host");
         connection.noteSubscriptionOrWait();
@@ -142,7 +142,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void aSubscriptionEndsWithTheLoginThatOpenedIt() throws IOException {
+    void subscriberIsDisconnectedAfterReauthenticatingWithFewerPermissions() throws IOException {
         String narrow = reader("pubsub:open");
         String wide = reader("pubsub");
         String requests = String.join(
@@ -166,7 +166,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void aBlockedCommandEndsWithAGrantThatIsWithdrawnBeforeTheNextCheck() throws IOException {
+    void blockedClientIsDisconnectedWhenAShortLivedGrantIsRevoked() throws IOException {
         try (RespClient root = redis(ADMIN_KEY);
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.respPort())) {
             assertThat(root.call("ACL", "SETUSER", "popper", "on", "~open", "+@read", "+@write"))
@@ -189,7 +189,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void onlyAKeyThatIsAnAdministratorCreatesKeys() throws IOException {
+    void onlyAnAdminApiKeyCanCreateApiKeys() throws IOException {
         String administrator = key("", "admin", "admin").secret();
         String other = key("", "*", "kv").secret();
         Arguments wanted = Arguments.none().text("name", "created").text("username", "owner");
@@ -209,7 +209,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void aMonitorEndsWithItsKeyWhileItsLoginsFail() throws IOException {
+    void keyRevocationDisconnectsAMonitorClientDespitePendingAuthAttempts() throws IOException {
         AccountWriter.CreatedKey key = key("", "admin", "*");
         try (RespClient client = redis(key.secret())) {
             assertThat(client.call("MONITOR")).isEqualTo("OK");
@@ -224,7 +224,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void aGrantCoversTheChannelThatItNames() throws IOException {
+    void grantMatchesChannelNamesWithLiteralWildcardCharacters() throws IOException {
         try (RespClient client = redis(reader("pubsub:#general", "pubsub:a\\?b", "pubsub:#irc-*"))) {
             assertThat(client.call("SUBSCRIBE", "#general")).hasToString("[subscribe, #general, 1]");
             assertThat(client.call("SUBSCRIBE", "a?b")).hasToString("[subscribe, a?b, 2]");
@@ -237,7 +237,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void theRenameOfARoomShowsOnlyRoomsThatTheClientMayRead() throws IOException {
+    void changeFeedHidesUnreadableRoomNamesInRenames() throws IOException {
         String key = reader("kv:hidden*", "stream:shown*");
         try (SynapClient client = client(() -> key);
                 RespClient owner = redis(ADMIN_KEY)) {
@@ -256,7 +256,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void aGrantOnATopicReadsItsPartitions() throws IOException {
+    void topicGrantAllowsReadingOnlyItsPartitions() throws IOException {
         admin.topics().blocking().create("orders", 2);
         admin.groups().blocking().create("billing", GroupSettings.ofTopic("orders"));
         admin.topics().blocking().publish("orders", NewEvent.of("placed"));
@@ -277,7 +277,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void aGrantOnATopicFindsEventsOfAPartitionByCorrelationId() throws IOException {
+    void correlationIdSearchReturnsOnlyEventsOfTheGrantedTopic() throws IOException {
         admin.topics().blocking().create("payments", 1);
         admin.topics().blocking().publish("payments", NewEvent.of("paid").correlationId("tx-1"));
         var _ = admin.rooms().blocking().getOrCreate("private");
@@ -295,7 +295,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void theJavaClientRepeatsARefusedCallWithItsNextKey() {
+    void javaClientRetriesWithTheRotatedApiKeyAfterRevocation() {
         AccountWriter.CreatedKey first = key("", "admin", "kv:renewed*");
         AtomicReference<String> key = new AtomicReference<>(first.secret());
         try (SynapClient client = client(key::get)) {

@@ -33,9 +33,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients of the Redis protocol authenticate, and can then do what their permissions say. */
+/** Tests authentication and authorization of RESP clients. */
 class RedisPermissionTest {
-    /** Arguments that a command needs to reach its name, after the name itself; others take any text. */
+    /**
+     * Valid arguments for commands that are parsed before their resource is authorized. Other commands accept any text.
+     */
     private static final Map<String, String> ARGUMENTS = Map.ofEntries(
             Map.entry("XREAD", "STREAMS mine 0"),
             Map.entry("XREADGROUP", "GROUP g c STREAMS mine >"),
@@ -178,7 +180,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void everyCommandOnANameNeedsAPermissionOnIt() throws IOException {
+    void everyCommandRequiresPermissionOnItsKeyOrChannel() throws IOException {
         List<String> passed = new ArrayList<>();
         for (CommandSpec spec : CommandCatalogue.ALL) {
             boolean named = spec.keys().hasKeys() || ARGUMENTS.containsKey(spec.redisName());
@@ -212,7 +214,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void aScriptLearnsThatItMayNotPublishToARoom() throws IOException {
+    void aclCheckCmdDeniesSpublishToAForbiddenRoom() throws IOException {
         try (RespClient client = client("publisher")) {
             String check = "return redis.acl_check_cmd('spublish', unpack(ARGV)) and 1 or 0";
             assertThat(client.call("EVAL", check, "0", "closed", "message")).isEqualTo(1L);
@@ -231,7 +233,7 @@ class RedisPermissionTest {
         "other, SPUBLISH mine message, NOPERM",
         "publisher, SPUBLISH closed event data, NOPERM"
     })
-    void aRefusedNameAbortsATransactionWhenItIsQueued(String user, String line, String error) throws IOException {
+    void queuingAForbiddenOrOversizedKeyAbortsTheTransaction(String user, String line, String error) throws IOException {
         String[] request =
                 line.replace("LONG", "x".repeat(EncodedOperation.KEY_BYTES_MAX)).split(" ", -1);
         try (RespClient client = client(user)) {
@@ -277,7 +279,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void anAdministratorSeesTheLatestRefusals() throws IOException {
+    void aclLogListsRecentDenials() throws IOException {
         try (RespClient admin = client("admin");
                 RespClient client = client("other")) {
             assertThat(admin.call("ACL", "LOG", "RESET")).isEqualTo("OK");
@@ -305,7 +307,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void theFastLaneChecksNamesToo() throws IOException {
+    void fastPathEnforcesKeyPermissions() throws IOException {
         try (RespClient client = new RespClient(server.respPort())) {
             assertThat(client.call("AUTH", key)).isEqualTo("OK");
             assertThat(client.call("SET", "other1", "v")).isEqualTo("OK");
@@ -322,7 +324,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void requestsAfterAuthInTheSameBatchHaveTheNewRights() throws IOException {
+    void pipelinedCommandsAfterAuthUseTheNewPermissions() throws IOException {
         try (RespClient client = new RespClient(server.respPort())) {
             client.send("GET", "other1");
             client.send("AUTH", "right", "wrong");
@@ -355,7 +357,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void onlyAdministratorsMayTouchOtherConnections() throws IOException {
+    void clientListKillPauseAndUnblockRequireAdminPermission() throws IOException {
         try (RespClient client = client("right")) {
             for (String[] each : new String[][] {
                 {"CLIENT", "LIST"},
@@ -414,7 +416,7 @@ class RedisPermissionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"resp.host=0.0.0.0", "http.host=0.0.0.0", "http.trusted_proxies=127.0.0.1"})
-    void aServerThatOthersCanReachNeedsAnAccount(String setting) {
+    void remotelyReachableServerRequiresAnAccount(String setting) {
         SynapConfig exposed = SynapConfig.load(
                 null, Map.of(), List.of("persistence.enabled=false", "http.port=0", "resp.port=0", setting));
         assertThatThrownBy(() -> SynapServer.start(exposed))
@@ -438,7 +440,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void theCountOfPatternsNeedsThePermissionOnAllChannels() throws IOException {
+    void pubsubNumpatRequiresPermissionOnAllChannels() throws IOException {
         try (RespClient other = client("other");
                 RespClient listener = client("listener")) {
             assertThat(listener.call("PUBSUB", "NUMPAT")).isInstanceOf(Long.class);
@@ -448,7 +450,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void countsOfAllKeysNeedThePermissionOnAllKeys() throws IOException {
+    void keyspaceStatisticsRequirePermissionOnAllKeys() throws IOException {
         try (RespClient other = client("other");
                 RespClient keys = client("keys")) {
             assertThat(keys.call("SET", "counted", "v")).isEqualTo("OK");
@@ -469,7 +471,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void aRefusedCommandHasChangedNothing() throws IOException {
+    void deniedMultiKeyCommandHasNoPartialEffect() throws IOException {
         try (RespClient client = client("other");
                 RespClient owner = client("right")) {
             assertThat(client.call("MSET", "other8", "v", "other9", "v")).isEqualTo("OK");
@@ -493,7 +495,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void rightsOnKeysDoNotReachRooms() throws IOException {
+    void kvPermissionsDoNotGrantAccessToRooms() throws IOException {
         try (RespClient admin = client("admin");
                 RespClient keys = client("keys")) {
             admin.call("SELECT", "8");

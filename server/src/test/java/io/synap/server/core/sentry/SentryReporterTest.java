@@ -70,7 +70,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void anErrorIsSentOnceAMinuteWithItsCodeAndWithoutData() throws Exception {
+    void repeatedErrorIsSentOncePerMinuteWithoutUserData() throws Exception {
         Exception failed = new IllegalStateException("key customer:17", new IOException("value 4711x"));
         LOG.warn("only a warning");
         LOG.error("{} failed with password=hunter2222", "customer:17", failed);
@@ -89,7 +89,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void onlyAlertsThatAreNotifiedAsFiringAreSent() throws Exception {
+    void onlyFiringUnsilencedAlertsAreSent() throws Exception {
         alerts(1, "resolved", null);
         alerts(1, "firing", "silence");
         alerts(1, "firing", null);
@@ -119,7 +119,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void aServiceThatHangsHoldsUpNoCaller() throws Exception {
+    void unresponsiveSentryCausesDroppedEventsInsteadOfBlocking() throws Exception {
         service.gate = new CompletableFuture<>();
         alerts(1, "firing", null);
         service.next();
@@ -129,7 +129,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void aRefusalIsCounted() {
+    void eventRejectedBySentryIsCountedAsFailed() {
         service.status = 401;
         alerts(2, "firing", null);
         await("failed", 2);
@@ -152,7 +152,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void limitsAreReadAsSentryDescribesThem() {
+    void rateLimitHeadersAreParsedPerEventCategory() {
         String limits = "X-Sentry-Rate-Limits";
         assertThat(pauses(200, limits, "60:transaction:key, 90:error;security:project:quota"))
                 .containsExactly(90L, 0L);
@@ -164,7 +164,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void aDsnMayHaveASecretAndShowsNoKey() {
+    void dsnWithASecretIsParsedAndToStringOmitsCredentials() {
         SentryDsn dsn =
                 SentryDsn.parse("https://public:secret@sentry.example.com/1\n").orElseThrow();
 

@@ -29,7 +29,7 @@ final class Http1ResponseEncoderTest {
             new Http1ResponseEncoder.Shared(tasks::add));
 
     @Test
-    void aDefaultHeaderYieldsToTheResponsesOwnAndServesOneResponse() {
+    void defaultHeadersApplyToOneResponseAndDoNotOverrideItsHeaders() {
         encoder.defaults(
                 List.of(AsciiString.of("vary"), "origin", "etag", new AsciiString("x\"1\"").subSequence(1, 4, false)));
         HttpResponse first = full();
@@ -52,7 +52,7 @@ final class Http1ResponseEncoderTest {
     }
 
     @Test
-    void aFullResponseIsFlushedAtTheEndOfTheTurn() {
+    void fullResponseIsFlushedAtTheEndOfTheEventLoopIteration() {
         write(full());
         assertThat(sent()).isEmpty();
         endTurn();

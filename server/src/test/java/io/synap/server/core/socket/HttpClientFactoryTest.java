@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(60)
 class HttpClientFactoryTest {
     @Test
-    void resetOfAnIdleConnectionIsNoErrorInTheLog() throws Exception {
+    void idleConnectionResetIsNotLogged() throws Exception {
         Logger logger = (Logger) LoggerFactory.getLogger("io.vertx.core.net.impl.ConnectionBase");
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();

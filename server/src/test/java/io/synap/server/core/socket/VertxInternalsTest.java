@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class VertxInternalsTest {
     @Test
-    void anInstanceWritesNothingToTheTemporaryFolder(@TempDir Path temporary) {
+    void creatingVertxWritesNothingToTheTempDirectory(@TempDir Path temporary) {
         VertxOptions options = new VertxOptions().setEventLoopPoolSize(1);
         options.getFileSystemOptions()
                 .setFileCacheDir(temporary.resolve("cache").toString());

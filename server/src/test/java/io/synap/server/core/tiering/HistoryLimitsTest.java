@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Rooms with history at the limits of memory and disk. */
+/** Tests rooms with on-disk history at the memory and disk limits. */
 @Timeout(120)
 class HistoryLimitsTest {
     private static final long MB = 1 << 20;
@@ -32,7 +32,7 @@ class HistoryLimitsTest {
     Path data;
 
     @Test
-    void fullMemorySealsBeforeItEvictsKeysOrRefusesWrites() throws IOException {
+    void fullMemorySealsEventsToDiskBeforeEvictingKeysOrRejectingWrites() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.policy=allkeys-lru")) {
             var _ = server.redis.call("SET", "key", "kept");
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
@@ -68,7 +68,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void scriptsTransactionsAndTopicsAppendBeyondTheShareOfMessages() throws IOException {
+    void sealingLetsScriptsTransactionsAndTopicsAppendPastTheMessageMemoryLimit() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=10")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             var topics = server.http.client().topics().blocking();
@@ -96,10 +96,13 @@ class HistoryLimitsTest {
         }
     }
 
-    /** The first case meets the limit of its lag, the second one that of the memory. Each writer thread stores a run before it hangs. */
+    /**
+     * The first case reaches the sealing lag limit, the second the memory limit. Each writer thread stores one run
+     * before it hangs.
+     */
     @ParameterizedTest
     @CsvSource({"1, 64mb", "1000000000, 16mb"})
-    void appendsWaitWhileTheWriterOfFilesHangs(long memoryBytes, String memoryMax) throws Exception {
+    void appendsWaitWhileTheHistoryFileWriterHangs(long memoryBytes, String memoryMax) throws Exception {
         try (HistoryServer server =
                 new HistoryServer(data, "memory.max=" + memoryMax, "persistence.history.read_timeout_millis=600000")) {
             server.rooms().create("r", RoomSettings.unchanged(), memoryBytes);
@@ -130,7 +133,7 @@ class HistoryLimitsTest {
 
     @Test
     @Tag("nightly")
-    void transactionsWaitAsAWholeWhileTheWriterOfFilesHangs() throws Exception {
+    void transactionsStayAtomicWhileTheHistoryFileWriterHangs() throws Exception {
         try (HistoryServer server =
                 new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
@@ -160,7 +163,7 @@ class HistoryLimitsTest {
 
     @Test
     @Tag("nightly")
-    void scriptThatHasPublishedIsNotRepeatedWhileTheWriterOfFilesHangs() throws Exception {
+    void scriptThatPublishedIsNotRerunWhileTheHistoryFileWriterHangs() throws Exception {
         try (HistoryServer server =
                         new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000");
                 RespClient subscriber = new RespClient(server.http.server().respPort());
@@ -199,7 +202,7 @@ class HistoryLimitsTest {
 
     @Test
     @Timeout(30)
-    void writesStopWaitingForADiskThatHangs() throws IOException {
+    void writesTimeOutWithOomWhenTheDiskHangs() throws IOException {
         try (HistoryServer server = new HistoryServer(
                 data, "memory.max=16mb", "memory.policy=noeviction", "persistence.history.read_timeout_millis=1")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
@@ -228,7 +231,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void diskBelowTheReserveRefusesOnlyAppendsToRoomsWithHistory() throws IOException {
+    void lowDiskSpaceRejectsOnlyAppendsToRoomsWithHistory() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 1);
             server.http.client().topics().blocking().create("t", 1, RoomSettings.unchanged(), 1);
@@ -270,7 +273,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void budgetOfLogsSealsARoomWithHistoryInsteadOfTrimmingIt() throws IOException {
+    void logStorageBudgetSealsARoomWithHistoryInsteadOfTrimmingIt() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "logs.stored_bytes_max=4mb")) {
             String room = "{logs}:records:shop";
             server.rooms().create(room, RoomSettings.unchanged().keepBytes(1L << 30), 1L << 30);

@@ -33,7 +33,7 @@ class HistorySettingTest {
     Path data;
 
     @Test
-    void roomSealsAboveItsSettingWhichCanBeLoweredAndRemoved() throws IOException {
+    void roomSealsEventsAboveMemoryBytesAndHonorsChangesOfTheSetting() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 4 * MB);
             server.append("r", 0, 12 * EVENTS_PER_MB);
@@ -71,7 +71,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void singleServerRaisesItsLevelWithTheFirstRoomThatHasHistory() throws IOException {
+    void firstRoomWithHistoryRaisesTheFeatureLevelOfAStandaloneServer() throws IOException {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (HistoryServer server = new HistoryServer(data)) {
             JsonNode plain = server.http
@@ -92,7 +92,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void wrongSettingsAreRefusedAndChangeNothing() throws IOException {
+    void invalidHistorySettingsAreRejectedWithoutEffect() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             String both = "{\"retention\":{\"memory_bytes\":5},\"compaction\":\"key\"}";
             assertThat(server.http.send("PUT", ROOM, both).text()).contains("exclude each other");
@@ -122,7 +122,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void settingNeedsPersistence() {
+    void memoryBytesSettingRequiresPersistence() {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         for (String path : List.of("/stream/no-disk", "/api/v1/topics/no-disk")) {
             assertThat(LogServerFixture.shared()
@@ -133,7 +133,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void sealInAnotherDatabaseBreaksNoWatch() throws IOException {
+    void sealingInANonDefaultDatabaseDoesNotInvalidateWatch() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             var _ = server.redis.call("SELECT", "3");
             server.append("r", 0, EVENTS_PER_MB);
@@ -152,9 +152,9 @@ class HistorySettingTest {
         }
     }
 
-    /** A backup has the file only under its present name. */
+    /** The name must not change, because a backup contains the file only under that name. */
     @Test
-    void runWhoseFileIsLostUnnoticedKeepsItsName(@TempDir Path backup) throws IOException {
+    void missingHistoryFileKeepsItsNameAndCanBeRestoredFromBackup(@TempDir Path backup) throws IOException {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no repair finds that a file is lost");
         try (HistoryServer server = new HistoryServer(data)) {
             server.append("r", 0, EVENTS_PER_MB);
@@ -179,7 +179,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void runWithARemovedEventIsResealed() throws IOException {
+    void sealedRunIsRewrittenAfterXdel() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 1);
             server.append("r", 0, EVENTS_PER_MB);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The state's time when the wall clock is set, the machine sleeps or restarts. */
+/** Tests node time across wall clock steps, system suspends and reboots. */
 final class NodeClockTest {
     private static final long HOUR = 3_600_000;
     private static final long NOON = Instant.parse("2026-06-01T12:00:00Z").toEpochMilli();
@@ -60,7 +60,7 @@ final class NodeClockTest {
         return new NodeClock(machine.clocks(), before, 0, true, now -> machine.kept = now);
     }
 
-    /** Lets the time pass on two servers, as their threads for what expires do. */
+    /** Advances time on two servers and polls their clocks, as their expiry threads do. */
     private static void pass(long millis, Machine one, NodeClock first, Machine other, NodeClock second) {
         for (long rest = millis; rest > 0; rest -= 100) {
             one.pass(100);
@@ -77,7 +77,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void aWallClockThatIsSetMovesNothing() {
+    void wallClockStepDoesNotChangeNodeTime() {
         NodeClock clock = start(0);
         assertTime(clock, NOON, 0);
         machine.wall += HOUR;
@@ -90,7 +90,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void aClockThatBeganIn1970IsCorrected() {
+    void wallClockCorrectionFrom1970ChangesOnlyTheOffset() {
         machine.wall = 60_000;
         NodeClock clock = start(0);
         machine.wall = NOON;
@@ -98,7 +98,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void theTimeThatTheMachineSleptHasPassed() {
+    void systemSuspendCountsAsElapsedTime() {
         NodeClock clock = start(0);
         machine.sleep(8 * HOUR);
         assertTime(clock, NOON + 8 * HOUR, 0);
@@ -108,7 +108,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void withoutAClockThatCountsSleepItLooksLikeAStep() {
+    void withoutABootClockASuspendIsTreatedAsAWallClockStep() {
         machine.boot = "";
         NodeClock clock = start(0);
         machine.sleep(HOUR);
@@ -116,7 +116,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void aRestartGoesOnWhateverTheWallClockDidMeanwhile() {
+    void processRestartIgnoresWallClockStepsDuringDowntime() {
         var _ = start(0);
         machine.pass(100);
         machine.sleep(HOUR);
@@ -127,7 +127,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void afterTheMachineWasStartedAgainTheWallClockTellsHowLongItWasOff() {
+    void downtimeAcrossARebootIsMeasuredByTheWallClock() {
         NodeClock clock = start(0);
         machine.wall += HOUR;
         clock.checkAndPersist();
@@ -136,7 +136,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void itIsNeverBeforeTheLastTimeInTheState() {
+    void nodeTimeNeverPrecedesTheLastStoredTimestamp() {
         assertTime(start(NOON + HOUR), NOON + HOUR, -HOUR);
         machine.startAgain(0);
         machine.wall = 0;
@@ -144,7 +144,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void aDifferenceOfAMomentIsNone() {
+    void smallWallClockJitterIsIgnored() {
         NodeClock clock = start(0);
         machine.wall += 2;
         assertTime(clock, NOON, 0);
@@ -153,7 +153,7 @@ final class NodeClockTest {
 
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
-    void anotherLeaderGoesOnWithTheTimeOfTheFirst(long ahead) {
+    void newLeaderContinuesClusterTimeDespiteClockSkew(long ahead) {
         Machine other = new Machine();
         other.wall += ahead;
         other.awake += 70_000;
@@ -197,7 +197,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void theCommonClockSurvivesARestart() {
+    void clusterTimeSurvivesARestart() {
         NodeClock first = member(machine, PersistedClock.NONE);
         first.follow(new ClusterTime(NOON - HOUR, 0, 7_000), 0);
         first.checkAndPersist();
@@ -206,7 +206,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void afterARebootTheTimeOfAMemberIsAGuessUntilItHearsALeader() {
+    void clusterTimeIsEstimatedAfterARebootUntilSyncedWithALeader() {
         NodeClock before = member(machine, PersistedClock.NONE);
         before.lead(0);
         before.checkAndPersist();
@@ -228,7 +228,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void theTimeOfTheLeaderIsAsOldAsItsAnswer() {
+    void followerAllowsForResponseDelayWhenAdoptingLeaderTime() {
         NodeClock first = member(machine, PersistedClock.NONE);
         first.follow(new ClusterTime(NOON - 50, 0, 0), 100);
         assertTime(first, NOON, 0);
@@ -239,7 +239,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void aClusterThatBeganIn1970IsCorrectedAtOnce() {
+    void leaderAppliesAWallClockCorrectionFrom1970Immediately() {
         machine.wall = 60_000;
         NodeClock first = member(machine, PersistedClock.NONE);
         first.lead(0);

@@ -29,14 +29,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The wall clock was set, so it differs from the time in the data. All times that a client sends and receives are by the wall
- * clock.
+ * Tests that all timestamps that clients send and receive use the wall clock, even after a clock step has made it
+ * differ from node time.
  */
 @Timeout(120)
 class WallClockTimestampsTest {
     private static final long HOUR = 3_600_000;
     private static final long NEAR = Duration.ofMinutes(20).toMillis();
-    /** Milliseconds since 1970 as a value of JSON; ids of events are texts. */
+    /** Matches epoch milliseconds as a JSON number. Event IDs are strings and do not match. */
     private static final Pattern TIME = Pattern.compile(":(\\d{13})\\b");
 
     @TempDir
@@ -44,7 +44,7 @@ class WallClockTimestampsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
-    void commandsOfRedisGoByTheWallClock(long ahead) throws Exception {
+    void redisCommandsUseWallClockTimestamps(long ahead) throws Exception {
         TestServer server = start(ahead);
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("SET", "a", "1", "EX", "600");
@@ -79,7 +79,7 @@ class WallClockTimestampsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
-    void whatHttpShowsIsByTheWallClock(long ahead) throws Exception {
+    void httpResponsesUseWallClockTimestamps(long ahead) throws Exception {
         TestServer server = start(ahead);
         try (TestHttpClient http = new TestHttpClient()) {
             String base = "http://" + server.httpAddress() + "/api/v1/";
@@ -122,7 +122,7 @@ class WallClockTimestampsTest {
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
     @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere nothing tells that the machine was not started again")
-    void aClockThatIsSetWhileTheServerIsDownEndsNothing(long step) throws Exception {
+    void wallClockStepDuringDowntimeExpiresNothing(long step) throws Exception {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority the server has the time of a cluster");
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("persistence.dir=" + folder.resolve("down"), "http.port=0", "resp.port=0"));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Which changed files replace the certificate, and what is logged. */
+/** Tests certificate reloading and its log messages. */
 class CertificateReloaderTest {
     private final Logger logger = (Logger) LoggerFactory.getLogger(CertificateReloader.class);
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
@@ -55,7 +55,7 @@ class CertificateReloaderTest {
     }
 
     @Test
-    void wrongFilesAreNotUsedAndLoggedOncePerChange() throws Exception {
+    void invalidCertificateFilesAreIgnoredAndLoggedOncePerChange() throws Exception {
         authority.issue("server", Duration.ofDays(20));
         try (CertificateReloader certificates = load()) {
             Instant first = certificates.expires();
@@ -84,7 +84,7 @@ class CertificateReloaderTest {
     }
 
     @Test
-    void connectionsToOtherServersUseChangedAuthorities(@TempDir Path other) throws Exception {
+    void peerConnectionsUseReloadedCaCertificates(@TempDir Path other) throws Exception {
         authority.issue("server", Duration.ofDays(20));
         try (CertificateReloader certificates = load()) {
             String both = Files.readString(authority.authority())

@@ -188,7 +188,7 @@ class TlsTest {
     }
 
     @Test
-    void theClientRefusesAnUnknownAuthorityAndAnotherName() throws Exception {
+    void clientRejectsAnUnknownCaAndAHostnameMismatch() throws Exception {
         start();
         for (String host : List.of("localhost", "127.0.0.1")) {
             ClientOptions options = new ClientOptions()
@@ -232,7 +232,7 @@ class TlsTest {
     }
 
     @Test
-    void changedFilesAreUsedForNewConnections() throws Exception {
+    void renewedCertificateAppliesToNewConnectionsAndKeepsExistingOnesOpen() throws Exception {
         start();
         BigInteger first = serial(respPort());
         try (SSLSocket open = connect(respPort())) {
@@ -246,7 +246,7 @@ class TlsTest {
     }
 
     @Test
-    void browsersUseOnlyTlsForTheServersName() throws Exception {
+    void hstsHeaderIsSentOnlyForConfiguredServerNames() throws Exception {
         start("http.server_names=synap.example.com");
         for (String host : List.of("synap.example.com", "localhost")) {
             try (SSLSocket socket = connect(httpPort())) {
@@ -262,10 +262,10 @@ class TlsTest {
         }
     }
 
-    /** The limit is ten seconds. */
+    /** The handshake timeout is ten seconds. */
     @Test
     @Tag("nightly")
-    void aHandshakeThatDoesNotEndIsCutOff() throws Exception {
+    void stalledHandshakeTimesOut() throws Exception {
         start();
         try (Socket http = new Socket(InetAddress.getLoopbackAddress(), httpPort());
                 Socket resp = new Socket(InetAddress.getLoopbackAddress(), respPort())) {
@@ -279,7 +279,7 @@ class TlsTest {
     }
 
     @Test
-    void aWrongCertificateStopsTheStartWithFileAndReason() throws Exception {
+    void invalidCertificateFailsStartupWithFileAndReason() throws Exception {
         authority.issue("other", DAYS);
         refuses(
                 "tls.key=" + authority.file("other.key"),

@@ -100,7 +100,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void revokedTicketsThatArriveLateAreRefusedHoweverManyThereAre() {
+    void revokedTicketsStayRejectedWhenTheRevocationListOverflows() {
         List<Ticket> late = Stream.generate(() -> ticket(member).resultNow())
                 .limit(MemberSessionTable.REVOKED_MAX + 10)
                 .toList();
@@ -116,7 +116,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void silentMemberLosesItsEpochAndLearnsThatAfterThePartition() {
+    void partitionedMemberSessionExpiresAndItsTicketsBecomeInvalid() {
         Ticket waiting = connect(member);
         Ticket late = ticket(member).resultNow();
         advanceSeconds(60, waiting);
@@ -135,7 +135,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void pauseOfTheLeaderEndsNoSession() {
+    void leaderProcessPauseExpiresNoSession() {
         connect(member);
 
         nanos += TimeUnit.MINUTES.toNanos(1);
@@ -159,7 +159,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void membersOfDifferentGroupsCanHaveOneName() {
+    void sameMemberNameInDifferentShardGroupsGetsSeparateSessions() {
         connect(member);
 
         start("n1").requestTicket(LEADER, 3, true).join();
@@ -182,7 +182,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderThatTransfersItsLeadershipKeepsItsRequests() {
+    void leadershipTransferDoesNotFenceInFlightRequests() {
         member.setLeadingTerm(4);
         connect(member);
         member.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
@@ -207,7 +207,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderWithoutSessionsIsUsedOnlyBelowTheFeatureLevel() {
+    void leaderWithoutSessionSupportIsAcceptedOnlyBelowTheFeatureLevel() {
         member.useHttp((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
         assertThat(member.requestTicket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
@@ -215,7 +215,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderThatHasAssignedAnEpochGetsNoRequestWithoutATicket() {
+    void ticketIsRequiredOnceTheLeaderHasAssignedAnEpoch() {
         Ticket lost = connect(member);
         partitioned = true;
         lost.revoke();
@@ -224,7 +224,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void ticketDoesNotWaitForAFormerLeader() {
+    void leaderChangeFailsAPendingTicketRequest() {
         CompletableFuture<Long> response = new CompletableFuture<>();
         member.useHttp((_, _) -> response);
         CompletableFuture<Ticket> waiting = ticket(member);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
-/** Spans on their way to a collector, which is a server of this test. */
+/** Tests the export of spans to a mock OTLP collector. */
 @Timeout(60)
 class SpanExportPipelineTest {
     private final AtomicInteger status = new AtomicInteger(200);
@@ -83,7 +83,7 @@ class SpanExportPipelineTest {
     }
 
     @Test
-    void onlyTheConfiguredShareIsTraced() throws IOException {
+    void zeroSamplingRatioTracesOnlyRequestsWithASampledParent() throws IOException {
         Map<String, String> none =
                 environment("OTEL_TRACES_SAMPLER", "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG", "0");
         try (SpanExportPipeline export = SpanExportPipeline.start(none, "1")) {
@@ -96,16 +96,16 @@ class SpanExportPipelineTest {
         }
     }
 
-    /** It is stored in each message of a request. */
+    /** The length matters because the trace context is stored in each message of a request. */
     @Test
-    void aTraceContextOfALaterVersionIsShortened() {
+    void traceparentOfAFutureVersionIsTruncatedToKnownFields() {
         String known = "01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
         assertThat(RequestTracer.validTraceparent(known + "-" + "x".repeat(10_000))).isEqualTo(known);
         assertThat(RequestTracer.validTraceparent(known.replace("01-0", "00-0") + "-x")).isNull();
     }
 
     @Test
-    void aTenthOfTheRequestsIsTraced() throws IOException {
+    void samplingRatioHoldsAtEveryRequestInterval() throws IOException {
         Map<String, String> tenth =
                 environment("OTEL_TRACES_SAMPLER", "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG", "0.1");
         try (SpanExportPipeline export = SpanExportPipeline.start(tenth, "1")) {
@@ -119,7 +119,7 @@ class SpanExportPipelineTest {
     }
 
     @Test
-    void wrongVariablesStopTheStart() {
+    void invalidOtelEnvironmentVariablesFailStartup() {
         assertThatThrownBy(() -> SpanExportPipeline.start(environment("OTEL_TRACES_SAMPLER", "some"), "1"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("some");
@@ -129,7 +129,7 @@ class SpanExportPipelineTest {
     }
 
     @Test
-    void tracesAreOffUnlessTheEnvironmentAsksForThem() {
+    void tracingIsOffUnlessEnabledByEnvironmentVariables() {
         assertThat(SpanExportPipeline.isEnabled(Map.of())).isFalse();
         assertThat(SpanExportPipeline.isEnabled(Map.of("OTEL_EXPORTER_OTLP_ENDPOINT", "")))
                 .isFalse();

@@ -15,7 +15,7 @@ class JsonHeapEstimateTest {
     private static final String LONG_LIST = "[" + "1,".repeat(100_000) + "1]";
 
     @Test
-    void smallPartsCountForWhatTheyTakeAndTextForItsLength() {
+    void estimateCountsOverheadPerNodeAndStringsByLength() {
         assertThat(JsonHeapEstimate.bytesOf(utf8("[" + "{},".repeat(999) + "{}]")))
                 .isBetween(100_000L, 250_000L);
         assertThat(JsonHeapEstimate.bytesOf(utf8("{\"value\":\"" + "{[,:\\\"".repeat(1_000) + "\"}")))
@@ -24,7 +24,7 @@ class JsonHeapEstimateTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-16", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
-    void partsCountInEveryEncodingThatTheParserReads(String encoding) {
+    void nodesAreCountedInUtf16AndUtf32Input(String encoding) {
         // One byte of this character is a quotation mark.
         byte[] text = ("[\"\u2200\"" + ",{}".repeat(1_000) + "]").getBytes(Charset.forName(encoding));
 
@@ -33,7 +33,7 @@ class JsonHeapEstimateTest {
     }
 
     @Test
-    void howTheTextIsCutDoesNotMatter() {
+    void estimateIsIndependentOfChunkBoundaries() {
         byte[] text = utf8("{\"a\\\\\":[1.5,{\"b\\\"\":\"x,y\\\\\"},\"é\"],\"value\":{\"c\":[]}}");
         for (int cut = 0; cut <= text.length; cut++) {
             JsonHeapEstimate meter = new JsonHeapEstimate(1);
@@ -44,7 +44,7 @@ class JsonHeapEstimateTest {
     }
 
     @Test
-    void aListOfArgumentsHasALimitAndAnyJsonHasNone() {
+    void elementLimitAppliesToArgumentListsButNotToUserJson() {
         refuses(1, "{\"queue\":\"q\",\"messages\":" + LONG_LIST + "}", "messages");
         refuses(2, "{\"payload\":{\"keys\":" + LONG_LIST + "}}", "keys");
         refuses(1, "{\"pairs\":{" + "\"k\":1,".repeat(100_000) + "\"k\":1}}", "pairs");

@@ -15,7 +15,7 @@ final class JsonTest {
     private static final long SEED = 3;
 
     @Test
-    void utf8IsToldApartAsTheJdkDoes() {
+    void utf8ValidationMatchesTheJdk() {
         Random random = new Random(SEED);
         NativeByteString text = new NativeByteString();
         byte[] alphabet = {
@@ -58,7 +58,7 @@ final class JsonTest {
     }
 
     @Test
-    void everyTextIsReadBackAsItWasWritten() {
+    void randomStringsRoundTrip() {
         Random random = new Random(SEED);
         NativeByteString text = new NativeByteString();
         for (int i = 0; i < 20_000; i++) {
@@ -83,7 +83,7 @@ final class JsonTest {
     }
 
     @Test
-    void commasStandWhereTheyBelong() {
+    void encoderSeparatesMembersAndElementsWithCommas() {
         JsonResultEncoder out = new JsonResultEncoder(1);
         out.beginObject()
                 .name("a")
@@ -104,13 +104,13 @@ final class JsonTest {
     }
 
     @Test
-    void nestingHasABound() {
+    void excessiveNestingIsRejected() {
         byte[] deep = "[".repeat(1000).getBytes(StandardCharsets.US_ASCII);
         assertThatThrownBy(() -> BoundedJsonParser.read(deep)).isInstanceOf(SynapException.class);
     }
 
     @Test
-    void percentDecodingTakesTwoHexDigits() {
+    void percentDecodingRequiresTwoHexDigits() {
         NativeByteString text = new NativeByteString();
         text.setPercentDecoded("%41%ff", 0, 6);
         assertThat(text.toArray()).isEqualTo(new byte[] {'A', (byte) 0xff});

@@ -37,7 +37,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void everyRequestIsReadAsItWas() {
+    void randomRequestsRoundTrip() {
         Random random = new Random(TestSeed.get());
         RandomValues values = new RandomValues(random);
         for (int i = 0; i < FRAMES; i++) {
@@ -60,7 +60,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void malformedRequestDoesNotHideTheHeapOfLaterOnes() {
+    void heapEstimateIncludesRequestsAfterAMalformedRequest() {
         Value large =
                 Value.newBuilder().setJson("[" + "{},".repeat(999) + "{}]").build();
         ByteString valid = ClientFrame.newBuilder()
@@ -77,7 +77,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void requestsWithoutArgumentsTakeHeapToo() {
+    void heapEstimateIncludesRequestsWithoutArguments() {
         byte[] frame = ClientFrame.newBuilder()
                 .addAllRequests(Collections.nCopies(1_000, Request.getDefaultInstance()))
                 .build()
@@ -87,7 +87,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void damageIsMalformedAndNothingElse() {
+    void corruptFramesFailOnlyWithTheMalformedErrorCode() {
         Random random = new Random(TestSeed.get());
         RandomValues values = new RandomValues(random);
         int refused = 0;
@@ -121,7 +121,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void damageInOneRequestLeavesTheOthers() {
+    void corruptRequestDoesNotAffectOtherRequestsInTheFrame() {
         byte[] bytes = ClientFrame.newBuilder()
                 .addRequests(Request.newBuilder().setId(1).setCommand("a").putPayload("x", text("\u00e4")))
                 .addRequests(Request.newBuilder().setId(2).setCommand("b").putPayload("x", text("y")))
@@ -143,7 +143,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void depthIsBounded() {
+    void excessiveNestingIsRejected() {
         assertThat(read(nested(63)).isArray()).isTrue();
         assertThat(refused(() -> read(nested(64)))).isEqualTo(ErrorCode.MALFORMED);
         assertThat(refused(() -> read(nested(5_000)))).isEqualTo(ErrorCode.MALFORMED);
@@ -180,7 +180,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void aNameMayNotComeTwice() {
+    void duplicateArgumentNameIsRejected() {
         ByteString entry = field(1, ByteString.copyFromUtf8("x")).concat(field(2, ByteString.EMPTY));
         byte[] frame = field(1, field(3, entry).concat(field(3, entry))).toByteArray();
         assertThat(refused(() -> ProtoFrame.read(frame).requests().getFirst().payload()))
@@ -188,7 +188,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void fieldsToComeArePassedOver() {
+    void unknownFieldsAreSkipped() {
         ByteString value = field(5, ByteString.copyFromUtf8("v")).concat(field(15, ByteString.copyFromUtf8("new")));
         ByteString entry = field(1, ByteString.copyFromUtf8("x")).concat(field(2, value));
         byte[] frame = field(9, entry).concat(field(1, field(3, entry))).toByteArray();
@@ -197,7 +197,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void emptyRequestsAreBoundedInNumber() {
+    void frameWithTooManyRequestsIsRejected() {
         byte[] frame = new byte[2 * (ProtoFrame.REQUESTS_MAX + 1)];
         for (int i = 0; i < frame.length; i += 2) {
             frame[i] = 1 << 3 | 2;
@@ -208,7 +208,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void numbersAreFinite() {
+    void nanIsRejected() {
         ByteString value = Value.newBuilder().setFraction(Double.NaN).build().toByteString();
         assertThat(refused(() -> read(value))).isEqualTo(ErrorCode.MALFORMED);
     }

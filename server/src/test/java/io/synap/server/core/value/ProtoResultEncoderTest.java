@@ -46,7 +46,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void everyValueIsReadAsItWasAndIsAsShortAsItCanBe() {
+    void randomValuesRoundTripWithMinimalEncoding() {
         Random random = new Random(TestSeed.get());
         RandomValues values = new RandomValues(random);
         for (int i = 0; i < VALUES; i++) {
@@ -71,7 +71,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void membersOfEventsAreSharedBySubscriptions() throws InvalidProtocolBufferException {
+    void encodedEventFieldsAreReusedAcrossSubscriptions() throws InvalidProtocolBufferException {
         RandomValues values = new RandomValues(new Random(TestSeed.get()));
         for (int i = 0; i < VALUES / 10; i++) {
             frame.clear();
@@ -95,7 +95,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void anErrorHasACodeAndASentence() {
+    void errorReplacesPartialOutputWithCodeAndMessage() {
         out.begin(1).beginObject().name("half");
         out.fail(7, ErrorCode.KEY_TOO_LARGE, "the key is too long");
         send();
@@ -109,7 +109,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void aValueThatIsSentApartCountsInAllLengths() {
+    void separatelyWrittenValueCountsInAllLengthPrefixes() {
         byte[] large = new byte[100_000];
         out.begin(3).beginObject().name("before").number(1).name("inner").beginObject();
         out.name("value")
@@ -129,7 +129,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void whatIsTakenBackLeavesNoTrace() {
+    void truncateDiscardsElementsWrittenAfterTheMark() {
         out.begin(1).beginObject().name("keys").beginArray().text("kept");
         int size = out.size();
         out.beginObject().name("a").text("b".repeat(300)).endObject();
@@ -139,7 +139,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void bytesThatAreNoTextKeepTheirPlainName() {
+    void binaryFieldNamesHaveNoBase64Suffix() {
         NativeByteString bytes = new NativeByteString().set(new byte[] {(byte) 0xff, 0});
         out.begin(1).beginObject();
         ValueJsonCodec.writeField(out, "value", bytes.address(), bytes.length());
@@ -149,14 +149,14 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void storedJsonStaysJsonText() {
+    void storedJsonIsPassedThroughVerbatim() {
         NativeByteString text = new NativeByteString().set("{\"a\": 1.50}");
         ValueJsonCodec.writeAsJson(out.begin(1), text.address(), text.length());
         assertThat(answered().getJson()).isEqualTo("{\"a\": 1.50}");
     }
 
     @Test
-    void octetsBehindOtherElementsAreNumbers() {
+    void bytesAppendedToANonEmptyArrayAreEncodedAsNumbers() {
         NativeByteString bytes = new NativeByteString().set("ab".getBytes(StandardCharsets.UTF_8));
         out.begin(1).beginArray().number(1);
         out.octets(bytes.address(), 2);

@@ -53,7 +53,7 @@ final class RoomAuditLogTest {
     }
 
     @Test
-    void equalEventsAreCounted() {
+    void duplicateEventsAreAggregatedWithACount() {
         try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
             for (int i = 0; i < 50; i++) {
                 log.record("login.failed", "ann", "10.0.0.1", Map.of());
@@ -70,7 +70,7 @@ final class RoomAuditLogTest {
     }
 
     @Test
-    void atFullMemoryEventsAreWrittenWithinAPartOfTheReserve() {
+    void auditEventsUseABoundedReserveWhenMemoryIsFull() {
         node.budget().change(1, EvictionPolicy.NOEVICTION);
         try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
             log.record("share.revoked", "ann", "10.0.0.1", Map.of());

@@ -102,7 +102,7 @@ class BlockedPopsTest {
     }
 
     @Test
-    void clientsAreServedInTheirOrderAndBeforeTheNextCommand() throws IOException {
+    void blockedClientsAreServedFifoBeforeTheNextCommand() throws IOException {
         List<RawRespConnection> line = List.of(
                 blocked("BLPOP l 0"),
                 blocked("BRPOP l 0"),
@@ -118,7 +118,7 @@ class BlockedPopsTest {
     }
 
     @Test
-    void aClientThatWaitsForTwoKeysDoesNotOvertakeOnEither() throws IOException {
+    void clientBlockedOnTwoKeysRespectsFifoOrderOnBoth() throws IOException {
         RawRespConnection first = blocked("BLPOP a 0");
         RawRespConnection second = blocked("BLPOP a 0");
         RawRespConnection both = blocked("BLPOP a b 0");
@@ -146,7 +146,7 @@ class BlockedPopsTest {
                 "ZADD l 1 member;DEL l;RPUSH l x",
                 "FLUSHALL;EVAL \"redis.call('RPUSH', 'l', 'x')\" 0"
             })
-    void everyWayToMakeAListWakes(String commands) throws IOException {
+    void everyCommandThatCreatesAListWakesBlockedClients(String commands) throws IOException {
         RawRespConnection waiting = blocked("BLPOP l 0");
 
         assertThat(execute(commands)).doesNotContain("-");
@@ -155,7 +155,7 @@ class BlockedPopsTest {
     }
 
     @Test
-    void aClientThatWaitsForASortedSetDoesNotHoldUpOneThatWaitsForAList() throws IOException {
+    void blockedBzpopminDoesNotDelayBlpopOnTheSameKey() throws IOException {
         RawRespConnection sorted = blocked("BZPOPMIN k 0");
         RawRespConnection list = blocked("BLPOP k 0");
 
@@ -166,7 +166,7 @@ class BlockedPopsTest {
     }
 
     @Test
-    void aMoveWakesTheNextClientAndOneThatFailsLosesNothing() throws IOException {
+    void blockingMoveWakesDestinationWaitersAndLosesNoElementOnError() throws IOException {
         RawRespConnection failing = blocked("BLMOVE a string LEFT LEFT 0");
         RawRespConnection moving = blocked("BRPOPLPUSH a b 0");
         RawRespConnection last = blocked("BLPOP b 0;PING");
@@ -180,7 +180,7 @@ class BlockedPopsTest {
     }
 
     @Test
-    void clientsThatHaveLeftOrWereUnblockedTakeNothing() throws IOException {
+    void disconnectedOrUnblockedClientsPopNoElements() throws IOException {
         blocked("BLPOP l 0").close();
         Eventually.until(() -> waiters() == 0);
         blocked("BLMOVE l m LEFT LEFT 0").reset();
@@ -195,14 +195,14 @@ class BlockedPopsTest {
     }
 
     @Test
-    void nothingWaitsInATransaction() throws IOException {
+    void blockingPopsReturnImmediatelyInATransaction() throws IOException {
         execute("MULTI;BLPOP l 0;BLMOVE l m LEFT LEFT 0;BLMPOP 0 1 l LEFT");
 
         assertThat(other.call("EXEC")).isEqualTo("*3\r\n*-1\r\n$-1\r\n*-1\r\n");
     }
 
     @Test
-    void aServerThatStopsBeingPrimaryEndsTheWait() throws IOException {
+    void losingThePrimaryRoleUnblocksClientsWithAnError() throws IOException {
         try (RespTestServer own = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(own.port())) {
             send(client, "BLPOP l 0");
@@ -214,7 +214,7 @@ class BlockedPopsTest {
         }
     }
 
-    /** The server has a process of its own, because each side needs a file for each connection. */
+    /** The server runs in its own process, because each side needs a file descriptor per connection. */
     @Test
     @Tag("ci")
     void tenThousandClientsGetOneElementEach(@TempDir Path data) throws IOException {

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Hashes, sets and lists answer as those of Redis, and the deadlines of fields as those of Valkey. */
+/** Compares hash, set and list replies with Redis, and hash field TTL replies with Valkey. */
 @Tag("ci")
 class CollectionComparisonTest {
     private static final int STEPS = 1200;
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyScriptedReplyIsTheSame(int version) throws IOException {
+    void scriptedCommandRepliesMatchRedis(int version) throws IOException {
         for (String family : List.of("hashes", "sets", "lists")) {
             try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
                 peers.play("/resp/comparison-" + family + ".txt");
@@ -34,7 +34,7 @@ class CollectionComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyReplyAboutTheDeadlinesOfFieldsIsTheSame(int version) throws IOException {
+    void hashFieldTtlRepliesMatchValkey(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
             peers.play("/resp/comparison-field-deadlines.txt");
         }
@@ -42,7 +42,7 @@ class CollectionComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyReplyToValkeysAdditionsIsTheSame(int version) throws IOException {
+    void valkeySpecificCommandRepliesMatchValkey(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
             peers.play("/resp/comparison-valkey.txt");
             String large = "v".repeat(150_000);
@@ -54,7 +54,7 @@ class CollectionComparisonTest {
     }
 
     @Test
-    void everyCommandRefusesAStringAndTooFewArguments() throws IOException {
+    void wrongTypeAndArityErrorsMatchRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same("SET", "1", "string");
             for (CommandSpec spec : CommandCatalogue.ALL) {
@@ -76,7 +76,7 @@ class CollectionComparisonTest {
     }
 
     @Test
-    void aRandomHistoryOfHashesIsTheSame() throws IOException {
+    void randomHashCommandsMatchRedis() throws IOException {
         history(RedisComparisonFixture.redis(2), """
             HSET k pairs|HSET k m m|HSETNX k m m|HDEL k members|HDEL k m|HINCRBY k m i|HGET k m|HMGET k m m m|HSTRLEN k m|\
             HLEN k|~2 HGETALL k|~ HKEYS k|~ HVALS k|HEXISTS k m\
@@ -84,7 +84,7 @@ class CollectionComparisonTest {
     }
 
     @Test
-    void aRandomHistoryOfDeadlinesIsTheSame() throws IOException {
+    void randomHashFieldTtlCommandsMatchValkey() throws IOException {
         history(RedisComparisonFixture.valkey(3), """
             HSET k pairs|HDEL k members|HSETEX k PXAT t FIELDS 2 m m m m|HSETEX k FXX KEEPTTL FIELDS 1 m m|HINCRBY k m i|\
             HPEXPIREAT k t FIELDS 3 m m m|HPEXPIREAT k t NX FIELDS 2 m m|HPEXPIREAT k t GT FIELDS 2 m m|HPERSIST k FIELDS 2 m m|\
@@ -94,7 +94,7 @@ class CollectionComparisonTest {
     }
 
     @Test
-    void aRandomHistoryOfSetsIsTheSame() throws IOException {
+    void randomSetCommandsMatchRedis() throws IOException {
         history(RedisComparisonFixture.redis(3), """
             SADD k members|SADD k members|SADD k m|SREM k members|SREM k m|SMOVE k k m|SMISMEMBER k m m m|SCARD k|~ SMEMBERS k|\
             ~ SINTER k k|~ SUNION k k k|~ SDIFF k k k|SINTERSTORE k k k|SUNIONSTORE k k k|SDIFFSTORE k k k|SINTERCARD 2 k k LIMIT i\
@@ -102,7 +102,7 @@ class CollectionComparisonTest {
     }
 
     @Test
-    void aRandomHistoryOfListsIsTheSame() throws IOException {
+    void randomListCommandsMatchRedis() throws IOException {
         history(RedisComparisonFixture.redis(2), """
             LPUSH k members|RPUSH k members|RPUSHX k m|LPOP k|RPOP k i|LMPOP 2 k k LEFT COUNT i|LMOVE k k LEFT RIGHT|RPOPLPUSH k k|\
             LINDEX k i|LSET k i m|LRANGE k i i|LRANGE k 0 -1|LTRIM k i i|LREM k i m|LINSERT k BEFORE m m|LINSERT k AFTER m m|\

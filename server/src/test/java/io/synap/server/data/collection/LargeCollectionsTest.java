@@ -24,7 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Commands on large collections: others are served meanwhile, and each reply is that of one moment. */
+/**
+ * Tests that commands on large collections do not block other clients, and that each reply is a point-in-time snapshot.
+ */
 @Timeout(120)
 class LargeCollectionsTest {
     private static final int SIZE = 100_000;
@@ -72,7 +74,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void aReplyAboveTheOutputLimitShowsTheListAsItWas() throws IOException {
+    void lrangeReplyAboveTheOutputLimitIsAPointInTimeSnapshot() throws IOException {
         List<String> elements =
                 numbers(0, 10_000).stream().map(each -> each + "x".repeat(1000)).toList();
         add("RPUSH", "l", elements);
@@ -93,7 +95,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void setsAreCombinedInSteps() throws IOException {
+    void intersectionDifferenceAndUnionOfLargeSetsAreCorrect() throws IOException {
         add("SADD", "a", numbers(0, SIZE));
         add("SADD", "b", numbers(SIZE / 2, SIZE + 10));
 
@@ -105,7 +107,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void aRemovalHitsTheRightElementsOfAListThatChangesMeanwhile() throws IOException {
+    void lremRemovesOnlyMatchingElementsDuringConcurrentPushes() throws IOException {
         List<String> elements = IntStream.range(0, 4 * SIZE)
                 .mapToObj(i -> i % 4 == 0 ? "kept" : "gone")
                 .toList();
@@ -141,7 +143,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void aLargePopTakesMembersFromAllOfTheSet() throws IOException {
+    void largeSpopSamplesTheWholeSetUniformly() throws IOException {
         add("SADD", "s", numbers(0, SIZE / 2));
         List<?> inOrder = list(client.call("SMEMBERS", "s"));
         Set<Object> popped = new HashSet<>(list(client.call("SPOP", "s", "10000")));
@@ -158,7 +160,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void allPairsOfMembersAreAboutEquallyLikely() throws IOException {
+    void srandmemberPairsAreUniformlyDistributed() throws IOException {
         add("SADD", "s", numbers(0, 5));
         Map<List<?>, Integer> counts = new HashMap<>();
         for (int i = 0; i < 4000; i++) {
@@ -174,7 +176,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void expiredFieldsAreInNoReply() throws IOException {
+    void expiredHashFieldsAreOmittedFromReplies() throws IOException {
         add("HSET", "h", numbers(0, 8000));
         List<String> expiring =
                 IntStream.range(2000, 4000).mapToObj(i -> "" + 2 * i).toList();

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes with many items: other clients of the event loop are served meanwhile, and the result is that of one step. */
+/**
+ * Tests that writes with many items yield to other clients of the event loop, and give the same result as a single
+ * step.
+ */
 @Timeout(120)
 class SlicedWritesTest {
     private static final int SIZE = 60_000;
@@ -91,7 +94,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void replayGivesTheStateOfCollectionsThatWereBuiltInSteps() throws IOException {
+    void walReplayRestoresIncrementallyBuiltCollections() throws IOException {
         client.call(words("SADD {a}set", SOME, "m#"));
         client.call(words("RPUSH {a}list", SOME, "#" + "x".repeat(500)));
         client.call(words("ZADD {a}sorted", SOME, "#.5 m#"));
@@ -127,7 +130,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void theDestinationIsBuiltWhileOthersAreServedAndAppearsAtOnce() throws IOException {
+    void largeDestinationKeyAppearsAtomicallyWithoutBlockingOtherClients() throws IOException {
         client.call(words("ZADD {a}z", SIZE, "# m#"));
         for (String command : List.of("COPY {a}z {b}z", "ZRANGESTORE {b}z {a}z 0 -1", "ZUNIONSTORE {b}z 1 {a}z")) {
             TimingRetries.untilOnePasses(_ -> {
@@ -149,7 +152,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void aRenameLosesNoWriteToItsSourceAndLeavesNoMemoryBehind() throws IOException {
+    void largeRenameLosesNoConcurrentWriteAndLeaksNoMemory() throws IOException {
         client.call(words("SADD {a}s", SIZE, "m#"));
         client.send("RENAME", "{a}s", "{b}s");
         client.flush();

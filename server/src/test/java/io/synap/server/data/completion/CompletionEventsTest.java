@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes on after its answer tells how it ended, in the rooms of the request and of the user. */
+/** Tests that asynchronous operations publish their outcome to the request room and the user room. */
 class CompletionEventsTest {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final String MARKER = "{\"count\":9007199254740991,\"bytes\":null,\"age_ms\":null}";
@@ -54,7 +54,7 @@ class CompletionEventsTest {
                 .headers(headers));
     }
 
-    /** The only event of a room, once it is there. */
+    /** Waits for the room's only event and returns it. */
     private JsonNode event(String room) throws Exception {
         JsonNode events = events(room);
         assertThat(events).hasSize(1);
@@ -72,7 +72,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void aSubscribersCompletionRoomIsMarkedAndHasNoEffectiveRetention() throws Exception {
+    void completionRoomCreatedBySubscribeGetsTheMarkerRetention() throws Exception {
         try (JsonWebSocketClient socket = new JsonWebSocketClient(client, server.httpPort(), "/ws", null)) {
             for (String room : List.of("user_events", "request_log")) {
                 socket.ask("stream.subscribe", "{'room':'" + room + "','create':true}");
@@ -86,7 +86,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void aBackupIsAnsweredAtOnceAndToldWhenItIsDone() throws Exception {
+    void asyncBackupReturns202AndPublishesACompletionEvent() throws Exception {
         HttpResponse<String> started =
                 send("POST /backups?name=b1", "", "x-request-id", "q1", "x-user-id", "u1", "prefer", "respond-async");
         assertThat(started.statusCode()).isEqualTo(202);
@@ -110,7 +110,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void whatFailsIsToldToo() throws Exception {
+    void failedBackupPublishesAFailureEvent() throws Exception {
         assertThat(send("POST /backups?name=b1", "").statusCode()).isEqualTo(200);
         HttpResponse<String> again = send("POST /backups?name=b1", "", "x-request-id", "q2");
         assertThat(again.statusCode()).isEqualTo(409);
@@ -121,7 +121,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void aSnapshotWithoutARequestersIdIsToldInTheRoomThatTheAnswerNames() throws Exception {
+    void asyncSnapshotWithoutARequestIdPublishesToTheRoomInTheResponse() throws Exception {
         HttpResponse<String> started = send("POST /snapshot", "", "prefer", "wait=1, respond-async");
         assertThat(started.statusCode()).isEqualTo(202);
         String room = MAPPER.readTree(started.body()).get("room").asText();
@@ -134,7 +134,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void aRedriveIsToldWhenItIsOver() throws Exception {
+    void redrivePublishesACompletionEvent() throws Exception {
         send("PUT /api/v1/queues/jobs", "{'max_deliveries':1}");
         for (int i = 0; i < 30; i++) {
             send("POST /api/v1/queues/jobs/messages", "{'payload':'x'}");

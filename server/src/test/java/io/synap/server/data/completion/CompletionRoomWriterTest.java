@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Rooms of requesters come with their first event and go when nobody needs them. */
+/** Tests that completion rooms are created by their first event and deleted when unused. */
 final class CompletionRoomWriterTest {
     private static final CompletionRoomSettings SETTINGS = new CompletionRoomSettings(3, 10_000, 5_000);
 
@@ -82,7 +82,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void eventsGoToBothRoomsWhichAreBounded() throws InterruptedException {
+    void eventsAreAppendedToBoundedRequestAndUserRooms() throws InterruptedException {
         for (int i = 0; i < 5; i++) {
             tell("q" + i, "u");
         }
@@ -99,7 +99,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void emptyAndIdleRoomsGoUnlessSomebodyLooks() throws InterruptedException {
+    void sweepDeletesEmptyIdleRoomsWithoutSubscribers() throws InterruptedException {
         tell("q", "u");
         run(new StreamOperation.Configure(Bytes.utf8("user_mine"), Mode.CREATE, SETTINGS_OF_OTHERS));
         run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
@@ -117,7 +117,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void aCompletionRoomLosesOnlyCompletionEvents() throws InterruptedException {
+    void trimmingRemovesOnlyCompletionEvents() throws InterruptedException {
         tell("", "events");
         InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccess(), 1024));
         for (int i = 0; i < 5; i++) {
@@ -147,7 +147,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void unusedRoomsOfSubscribersAndOfEarlierVersionsAreDeleted() throws InterruptedException {
+    void sweepDeletesUnusedRoomsWithMarkerOrLegacyRetention() throws InterruptedException {
         run(new StreamOperation.Configure(Bytes.utf8("request_a"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
         run(new StreamOperation.Configure(
                 Bytes.utf8("request_b"), Mode.CREATE, new StreamOperation.Settings(3L, null, 10_000L, null)));

@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Payloads travel from Redis and Valkey to Synap, and back. */
+/** Tests DUMP and RESTORE from Redis and Valkey to Synap, and back. */
 @Tag("ci")
 final class DumpRestoreTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyOptionAndErrorIsThatOfRedis(int version) throws IOException {
+    void optionsAndErrorsMatchRedis(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/restore.txt");
         }
@@ -50,7 +50,7 @@ final class DumpRestoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void everyTypeTravelsInBothDirections(boolean isValkey) throws IOException {
+    void everyTypeRoundTripsWithRedisAndValkey(boolean isValkey) throws IOException {
         try (RedisComparisonFixture peers =
                 isValkey ? RedisComparisonFixture.valkey(2) : RedisComparisonFixture.redis(2)) {
             RedisSampleData theirs = new RedisSampleData(peers.theirs());
@@ -77,7 +77,7 @@ final class DumpRestoreTest {
     }
 
     @Test
-    void deadlinesOfFieldsTravelToValkeyAndBack() throws IOException {
+    void hashFieldTtlsRoundTripWithValkey() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(2)) {
             new RedisSampleData(peers.theirs())
                     .run("HSET h a 1 b 2", "HPEXPIREAT h " + RedisSampleData.DEADLINE + " FIELDS 1 b");
@@ -128,7 +128,7 @@ final class DumpRestoreTest {
 
     /** Removed events and skipped strings are no content, but their decompression blocks the event loop too. */
     @Test
-    void payloadThatExpandsTooFarIsRefused() throws IOException {
+    void payloadOverTheDecompressionLimitIsRejected() throws IOException {
         int copies = 4_000;
         int strings = 130;
         ByteBuffer payload = ByteBuffer.allocate(2 << 20);
@@ -151,9 +151,9 @@ final class DumpRestoreTest {
         }
     }
 
-    /** The checksum is made right again, so that the content is read. */
+    /** The checksum is recomputed after each mutation, so that the content is parsed. */
     @Test
-    void changedPayloadIsRefusedOrGivesAKeyThatWorks() throws IOException {
+    void mutatedPayloadIsRejectedOrRestoresAValidKey() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             new RedisSampleData(peers.theirs())
                     .run(
@@ -191,7 +191,7 @@ final class DumpRestoreTest {
     }
 
     @Test
-    void idleTimeIsSet() throws IOException {
+    void restoreAppliesTheIdletimeOption() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             RawRespConnection ours = peers.ours();
             ours.call("SADD", "a", "x");

@@ -27,7 +27,10 @@ final class RdbExportTest extends RedisMigrationFixture {
         return start("export", folder.resolve("dump.rdb")).result();
     }
 
-    /** The time of a delivery is exported from its age, and this test's values have only one of 13 digits. */
+    /**
+     * Returns the content without delivery times, which the export derives from their age. This test's values have only
+     * one 13-digit number.
+     */
     private static Map<String, String> withoutDeliveryTimes(RawRespConnection of) throws IOException {
         Map<String, String> content = content(of);
         content.replaceAll((key, value) -> key.endsWith("paged") ? value.replaceAll(":1\\d{12}\r", "") : value);
@@ -69,7 +72,7 @@ final class RdbExportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void exportAndImportReportAShardGroupThatTheyMiss() throws IOException {
+    void exportAndImportReportAMissingShardGroup() throws IOException {
         ShardGroupCluster groups = startShardGroups();
         assertThat(export()).endsWith("skipped 0 [0]");
         assertThat(groups.post(1, "/backups?name=part", "")).startsWith("200");
@@ -87,7 +90,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void valueAndTtlAreOfTheSameMoment() throws IOException {
+    void valueAndTtlAreExportedAtomically() throws IOException {
         startSynap();
         RedisSampleData synap = new RedisSampleData(ours);
         String large = " x".repeat(4).replace("x", "x".repeat(100_000));
@@ -119,7 +122,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void ttlsAreThoseOfAFollowedSource() throws IOException {
+    void exportDuringALiveImportKeepsTheSourceTtls() throws IOException {
         RedisSampleData source = startRedis("valkey-server");
         String deadline = " PXAT " + RedisSampleData.DEADLINE;
         source.run("SET text 1" + deadline, "HSETEX hash" + deadline + " FIELDS 1 f 1", "HSET hash lasting 1");
@@ -142,7 +145,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void fileIsSyncedAndThenItsDirectory() throws IOException {
+    void exportFsyncsTheFileAndThenItsDirectory() throws IOException {
         startSynap();
         Path events = folder.resolve("events.jfr");
         try (Recording recording = new Recording()) {

@@ -32,7 +32,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
                 .toArray());
     }
 
-    /** Returns when the command stream is applied. */
+    /** Starts the import and returns once it applies the replication stream. */
     private Running following(String url, Object... options) throws IOException {
         Running follow = follow(url, options);
         theirs.call("SET", "first", "1");
@@ -45,7 +45,10 @@ final class RedisFollowTest extends RedisMigrationFixture {
         return follow;
     }
 
-    /** Without what a primary does not propagate, or what is a cache: counts of a group and a sketch, and idle consumers. */
+    /**
+     * Returns the content without unreplicated or cached state: consumer group counters, cached HyperLogLog counts and
+     * idle consumers.
+     */
     private static Map<String, String> replicated(RawRespConnection of) throws IOException {
         Map<String, String> content = content(of);
         content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", "")
@@ -60,14 +63,14 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
-    void randomWritesOfValkeyArrive() throws IOException {
-        randomWritesArrive("valkey-server", "yes");
+    void randomValkeyWritesAreReplicated() throws IOException {
+        randomWritesAreReplicated("valkey-server", "yes");
     }
 
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({"redis-server, no", "redis-server, yes", "valkey-server, no"})
-    void randomWritesArrive(String program, String diskless) throws IOException {
+    void randomWritesAreReplicated(String program, String diskless) throws IOException {
         RedisSampleData redis = startRedis(program, "--repl-diskless-sync", diskless, "--stream-node-max-entries", "2");
         // A blocking command times out at the next tick.
         redis.run("CONFIG SET hz 500");
@@ -96,7 +99,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
-    void lateCommandsFindTheirKeysAndNoneIsAppliedTwice() throws IOException {
+    void laggingCommandsSeeUnexpiredKeysAndPartialResyncAppliesNoDuplicates() throws IOException {
         RedisSampleData redis = startRedis("valkey-server");
         startSynap();
         FaultProxy proxy = keep(new FaultProxy(theirs.port()));
@@ -123,7 +126,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
-    void whatWouldDivergeEndsTheImport() throws IOException {
+    void importAbortsInsteadOfDivergingFromTheSource() throws IOException {
         RedisSampleData redis = startRedis("redis-server", "--databases", "20", "--repl-backlog-size", "16kb");
         startSynap("limits.message_bytes_max=64kb");
 
@@ -184,7 +187,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({"redis-server", "valkey-server"})
-    void restartContinuesOnlyIfTheSourceHasLostNothing(String program) throws IOException {
+    void importResumesAfterASourceRestartOnlyWithoutDataLoss(String program) throws IOException {
         RedisSampleData redis = startRedis(program, "--repl-ping-replica-period", "3600");
         startSynap();
         FaultProxy address = keep(new FaultProxy(theirs.port()));
@@ -209,7 +212,10 @@ final class RedisFollowTest extends RedisMigrationFixture {
                 .endsWith("[1]");
     }
 
-    /** Starts a replica of {@link #theirs}, which becomes that. It returns when the replica has the command stream. */
+    /**
+     * Starts a replica of {@link #theirs} and points that field at it. Returns once the replica receives the
+     * replication stream.
+     */
     private RedisSampleData startReplica(String program) throws IOException {
         RawRespConnection primary = theirs;
         RedisSampleData replica = startRedis(
@@ -223,7 +229,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({"redis-server", "valkey-server"})
-    void failoverContinuesOnlyIfTheNewPrimaryHasLostNothing(String program) throws IOException {
+    void importResumesAfterASourceFailoverOnlyWithoutDataLoss(String program) throws IOException {
         startRedis(program, "--repl-ping-replica-period", "3600");
         startSynap();
         FaultProxy address = keep(new FaultProxy(theirs.port()));
@@ -310,7 +316,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void writersPreventTheSwitchButExpiryDoesNot() throws IOException {
+    void sourceWritesBlockCutoverButExpirationsDoNot() throws IOException {
         startRedis("valkey-server");
         startSynap();
         Running writing = following(url(""));
@@ -333,7 +339,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void burstsLargeKeysAndPayloadsArrive() throws IOException {
+    void writeBurstsLargeKeysAndRestorePayloadsAreReplicated() throws IOException {
         RedisSampleData redis = startRedis("valkey-server", "--client-output-buffer-limit", "replica 32mb 0 0");
         theirs.call("EVAL", "for i = 1, 500000 do redis.call('ZADD', 'scores', i, 'm' .. i) end", "0");
         redis.run("HSETEX h PXAT " + RedisSampleData.DEADLINE + " FIELDS 1 f 1", "PEXPIRE scores 900000");
@@ -354,7 +360,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void tlsAndAclWork() throws Exception {
+    void importReplicatesOverTlsAndRequiresThePsyncPermission() throws Exception {
         TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("redis", Duration.ofDays(1), "127.0.0.1");
         int secure = TestPorts.free();
@@ -379,7 +385,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void eachPrimaryOfAClusterIsFollowedIntoShardGroups() throws IOException {
+    void eachSourceClusterPrimaryIsReplicatedIntoShardGroups() throws IOException {
         List<RawRespConnection> nodes = new ArrayList<>();
         String bus = "";
         for (String slots : List.of("0 8191", "8192 16383")) {

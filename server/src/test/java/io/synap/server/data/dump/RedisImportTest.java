@@ -23,10 +23,10 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code synap import redis} from what Redis and Valkey write, into a server with a log. */
+/** Tests {@code synap import redis} with data from Redis and Valkey, into a server with a write-ahead log. */
 final class RedisImportTest extends RedisMigrationFixture {
 
-    /** Half of the limit of a value is the size of a piece. */
+    /** The import chunk size is half the value size limit. */
     private static final String SMALL_PIECES = "limits.value_bytes_max=256kb";
 
     private static final int LARGE_ITEMS = 2000;
@@ -46,7 +46,7 @@ final class RedisImportTest extends RedisMigrationFixture {
         return folder.resolve("state.json");
     }
 
-    /** What the command prints with single spaces, and its exit code in brackets. */
+    /** Runs the command and returns its output with collapsed whitespace, followed by the exit code in brackets. */
     private String run(InputStream in, Object... arguments) {
         Stream<Object> words = Stream.concat(Stream.of("import", "redis", "--state", state()), Stream.of(arguments));
         return new Running(in, words.toArray()).result();
@@ -62,7 +62,7 @@ final class RedisImportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void fileIsImported() throws IOException {
+    void rdbFileWithAStringAndAListIsImported() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no leader is listed");
         // The string a and the list l in database 0. A checksum of zero is not verified.
         String file = "REDIS0009\376\0" + "\0\1a\2hi" + "\1\1l\2\1x\1y" + "\377" + "\0".repeat(8);
@@ -113,7 +113,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void whatCannotBeImportedIsReported() throws IOException {
+    void skippedKeysAndImportErrorsAreReported() throws IOException {
         RedisSampleData redis = startRedis("redis-server");
         redis.addLarge(LARGE_ITEMS);
         redis.run("SET same 1", "SET other 1", "SETRANGE huge 300000 x", "XDEL long:stream 2-0");
@@ -172,7 +172,7 @@ final class RedisImportTest extends RedisMigrationFixture {
         assertSameContent();
     }
 
-    /** Several batches of small lists, and then a list of several pieces. */
+    /** Returns an RDB file with several batches of small lists, followed by a list of several chunks. */
     private byte[] fileWithLists() throws IOException {
         RedisSampleData redis = startRedis("redis-server");
         redis.run("CONFIG SET rdbcompression no");
@@ -221,7 +221,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void onlyWhatIsOnTheDiskCounts() throws IOException {
+    void checkpointCoversOnlyDurablyStoredKeys() throws IOException {
         byte[] file = fileWithLists();
         byte[] cut = Arrays.copyOf(file, file.length / 2);
         startSynap("persistence.enabled=false");
@@ -244,7 +244,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void importContinuesAScan() throws IOException {
+    void scanImportResumesAfterOomAndReportsAStaleCopy() throws IOException {
         var _ = fileWithLists();
         startSynap("memory.max=16mb");
         theirs.call("EVAL", "for i = 1, 80 do redis.call('SETRANGE', 'text:' .. i, 250000, 'x') end", "0");

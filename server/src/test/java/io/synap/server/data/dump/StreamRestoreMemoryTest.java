@@ -103,7 +103,7 @@ final class StreamRestoreMemoryTest {
     }
 
     @Test
-    void keysAreEvictedForAStream() throws IOException {
+    void restoreEvictsKeysToFitAStream() throws IOException {
         budget().change(budget().usedBytes() + 200_000, EvictionPolicy.ALLKEYS_RANDOM);
 
         assertThat(redis.call("RESTORE", "room", "0", dump(500, 20, 1, 500))).isEqualTo(OK);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class ChangeFeedCarryTest {
     @Test
-    void cursorsAndLagContinue(@TempDir Path folder) throws IOException {
+    void cursorsAndLagStayCorrectWhenTheSequenceExceeds32Bits(@TempDir Path folder) throws IOException {
         ChangeFeedLimits limits = new ChangeFeedLimits(10, 2, 4 << 10);
         try (ChangeFeedFixture node = new ChangeFeedFixture(folder, new DiskFileStore(), FsyncPolicy.OS, limits)) {
             ShardSequenceJump.to(SKIPPED - 900, "hot", node.node, node.kept.log());

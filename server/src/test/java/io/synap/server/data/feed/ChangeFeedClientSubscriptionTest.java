@@ -32,11 +32,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Live subscriptions to changes, up to their outlet. */
+/** Tests live change subscriptions up to their sink. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChangeFeedClientSubscriptionTest {
     @TempDir
-    @SuppressWarnings("NullAway.Init") // JUnit sets it.
+    @SuppressWarnings("NullAway.Init") // Injected by JUnit.
     private Path folder;
 
     @SuppressWarnings("NullAway.Init") // Set before each test.
@@ -102,7 +102,7 @@ final class ChangeFeedClientSubscriptionTest {
         }
     }
 
-    /** A command with arguments in JSON, of the hivellm/synap-compatible API if they say so. */
+    /** Creates a command call from JSON arguments, which can select the hivellm/synap-compatible API. */
     private static FakeCommandCall call(String arguments) {
         boolean published = arguments.contains("'published':true");
         return new FakeCommandCall(arguments, published ? ApiDialect.SHORT : ApiDialect.REST);
@@ -149,7 +149,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     @Test
-    void withoutRoomChangesWaitAndNoneIsLost() {
+    void backpressureDelaysChangesWithoutLoss() {
         FakeOutlet outlet = new FakeOutlet();
         outlet.room.set(3);
         subscribe(new ChangeSubscriptionSource(node.feed, json), "{}", outlet);
@@ -177,7 +177,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     @Test
-    void aWatchGoesOnBehindAVersion() {
+    void watchResumesAfterFromVersion() {
         node.set("k", "1");
         node.set("k", "2");
         node.set("k", "3");
@@ -202,7 +202,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     @Test
-    void aCursorThatIsGoneIsSaidAndItGoesOnWithTheOldest() {
+    void expiredCursorIsReportedAndResumesAtTheOldestChange() {
         String cursor = node.feed.latest().cursor();
         for (int i = 0; i < 3_000; i++) {
             node.set("{a}" + i, "v".repeat(50));
@@ -216,7 +216,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     @Test
-    void theEndOfTheFeedEndsTheSubscription() {
+    void closingTheFeedEndsTheSubscription() {
         FakeOutlet outlet = new FakeOutlet();
         subscribe(new ChangeSubscriptionSource(node.feed, json), "{}", outlet);
         Eventually.until(() -> node.feed.subscribers() == 1);

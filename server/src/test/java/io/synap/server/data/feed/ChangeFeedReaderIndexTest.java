@@ -20,7 +20,7 @@ final class ChangeFeedReaderIndexTest {
     private final NativeByteString name = new NativeByteString();
 
     @Test
-    void aChangeFindsItsWatchersAmongThousands() {
+    void lookupReturnsOnlyReadersWhosePatternsCanMatchTheKey() {
         for (int i = 0; i < 5_000; i++) {
             var _ = add("user:" + i + ":name");
         }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChangeFeedTest {
     @TempDir
-    @SuppressWarnings("NullAway.Init") // JUnit sets it.
+    @SuppressWarnings("NullAway.Init") // Injected by JUnit.
     private Path folder;
 
     private ChangeFeedFixture open() throws IOException {
@@ -51,7 +51,7 @@ final class ChangeFeedTest {
         return new ChangeFeedFixture(folder, new DiskFileStore(), FsyncPolicy.OS, limits);
     }
 
-    /** Takes whatever comes, and counts it as taken at once unless told otherwise. */
+    /** A listener that records all changes and can acknowledge them immediately. */
     static final class Taker implements ChangeFeedListener {
         final List<ChangeFeedEntry> seen = Collections.synchronizedList(new ArrayList<>());
         final List<String> gaps = Collections.synchronizedList(new ArrayList<>());
@@ -163,7 +163,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void aValueThatTheOperationDoesNotCarryIsReadWhileItIsThere() throws IOException {
+    void incrementChangeIncludesTheValueWhileItIsCurrent() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.write(new KvOperation.Increment(Bytes.utf8("n"), 5));
@@ -172,7 +172,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void recordsOfTheServerAreNotReported() throws IOException {
+    void systemRecordChangesAreNotReported() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.write(new SystemRecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
@@ -212,7 +212,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void aFilterLetsThroughFamiliesAndNames() throws IOException {
+    void filterSelectsChangesByObjectTypeAndNamePattern() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.set("user:1", "a");
@@ -232,7 +232,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void aPageIsWaitedFor() throws IOException {
+    void longPollWaitsForAMatchingChange() throws IOException {
         try (ChangeFeedFixture node = open()) {
             CompletableFuture<ChangeFeedPage> page = node.feed.read(
                     node.feed.latest(),
@@ -249,7 +249,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void afterARestartExactlyTheRestIsReported() throws IOException {
+    void cursorResumesAfterARestartWithoutGapsOrDuplicates() throws IOException {
         String cursor;
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
@@ -269,7 +269,7 @@ final class ChangeFeedTest {
         }
     }
 
-    /** What a killed process leaves: the files as they are, without an end. */
+    /** Copies the files without a clean shutdown, as a killed process would leave them. */
     private void copyTo(Path other) throws IOException {
         Files.createDirectories(other);
         try (Stream<Path> files = Files.list(folder)) {
@@ -280,7 +280,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void afterAKillCursorsGoOnUnlessTheySawWhatIsLost() throws IOException {
+    void cursorSurvivesACrashUnlessItCoversLostWrites() throws IOException {
         Path copy = folder.resolve("copy");
         String early;
         String late;
@@ -306,7 +306,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void whoIsSlowCatchesUpFromTheLog() throws IOException {
+    void slowSubscriberCatchesUpFromTheWal() throws IOException {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
             Taker quick = new Taker();
@@ -334,7 +334,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void whatASlowOneMissesForGoodIsAGap() throws IOException {
+    void slowSubscriberGetsAGapForTrimmedChanges() throws IOException {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
             ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
@@ -369,7 +369,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void aCursorWhoseRestIsTrimmedIsExpired() throws IOException {
+    void cursorExpiresWhenTheWalIsTrimmedPastIt() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             for (int i = 0; i < 3_000; i++) {
@@ -386,7 +386,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void cursorsOfOthersAreRefused() throws IOException {
+    void malformedAndFutureCursorsAreRejected() throws IOException {
         try (ChangeFeedFixture node = open()) {
             node.set("k", "v");
             ChangeFeedPosition now = node.feed.latest();
@@ -431,7 +431,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void aValueCountsAsReplacedOnceThatIsSynced() throws IOException {
+    void valueIsReportedAsSupersededOnlyAfterTheOverwriteIsFsynced() throws IOException {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
@@ -452,7 +452,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void moreReadersThanMayAreRefused() throws IOException {
+    void subscribersBeyondTheLimitAreRejected() throws IOException {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(1, 1, 64 << 10))) {
             Taker taker = new Taker();
             ChangeFeedSubscription subscription =
@@ -467,7 +467,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void everyOperationHasAWord() throws IllegalAccessException {
+    void everyDataOperationTypeHasAFeedName() throws IllegalAccessException {
         for (var field : OperationType.class.getFields()) {
             byte type = field.getByte(null);
             if (OperationType.isOperation(type) && !OperationType.isSystemRecordType(type) && !OperationType.isMigrationType(type)) {

@@ -53,7 +53,7 @@ final class CommittedChangeFeedTest {
     }
 
     /** Reads the change of a key while its next one is uncommitted, and ends that wait with an action. */
-    private CompletableFuture<ChangeFeedPage> readBeforeAgreement(Runnable action) {
+    private CompletableFuture<ChangeFeedPage> readBeforeCommit(Runnable action) {
         ChangeFeedPosition start = feed.latest();
         increment();
         Eventually.until(majority::knowsAll);
@@ -70,8 +70,8 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
-    void aValueCountsAsReplacedOnceThatIsCommitted() {
-        CompletableFuture<ChangeFeedPage> page = readBeforeAgreement(() -> {});
+    void valueIsReportedAsSupersededOnlyAfterTheOverwriteCommits() {
+        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(() -> {});
 
         assertThat(page.join().changes())
                 .extracting(ChangeFeedEntry::detail)
@@ -79,8 +79,8 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
-    void aDeposedLeaderDoesNotSayThatAValueWasReplaced() {
-        CompletableFuture<ChangeFeedPage> page = readBeforeAgreement(majority::depose);
+    void formerLeaderDoesNotRevealAnUncommittedOverwrite() {
+        CompletableFuture<ChangeFeedPage> page = readBeforeCommit(majority::depose);
 
         feed.close();
 

@@ -21,26 +21,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Databases, and streams as keys, beside Redis. */
+/** Compares logical databases and key commands on streams with Redis. */
 @Tag("ci")
 class KeySpaceTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyScriptedReplyIsTheSame(int version) throws IOException {
+    void scriptedCommandRepliesMatchRedis(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/keyspace.txt");
         }
     }
 
     @Test
-    void commandsForStringsTreatACollectionAsInRedis() throws IOException {
+    void stringCommandsOnCollectionsMatchRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.play("/resp/strings-and-collections.txt");
         }
     }
 
     @Test
-    void everyReplyOfARandomSessionIsTheSame() throws IOException {
+    void randomKeyCommandsMatchRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             KeyCommandGenerator commands = new KeyCommandGenerator(peers.random());
             for (int i = 0; i < 3000; i++) {
@@ -67,7 +67,7 @@ class KeySpaceTest {
         BLPOP list 0                             | SELECT 2; RPUSH list v; MOVE list 1
         BLPOP list 0                             | RPUSH {list}near v; RENAME {list}near list
         """)
-    void aBlockedClientGetsTheSameReply(String blocking, String others) throws IOException {
+    void blockedStreamReadMatchesRedisWhenItsKeyIsRemovedOrReplaced(String blocking, String others) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2);
                 RedisComparisonFixture blocked = RedisComparisonFixture.redis(2)) {
             blocked.same("SELECT", "1");
@@ -126,7 +126,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void aScanFindsEveryStreamThatStaysWhileOthersComeAndGo() throws IOException {
+    void scanReturnsAllStableStreamsWhileOtherKeysAreAddedAndDeleted() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             RawRespConnection ours = peers.ours();
             Set<String> missing = new HashSet<>();
@@ -155,7 +155,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void longRepliesContinueInTheDatabaseOfTheirClient() throws IOException {
+    void incrementalRepliesUseTheSelectedDatabase() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same("SELECT", "7");
             for (int i = 1; i <= 300; i++) {
@@ -172,7 +172,7 @@ class KeySpaceTest {
         }
     }
 
-    /** This server has no thread that removes what is expired. */
+    /** This server runs no expiry sweeper. */
     @Test
     void anExpiredStreamIsAbsentBeforeItIsRemoved() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {

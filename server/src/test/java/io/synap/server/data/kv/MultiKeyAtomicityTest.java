@@ -24,7 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands on several keys are atomic beside other event loops, and in the log. In a command, ... stands for 998 absent keys. */
+/**
+ * Tests that multi-key commands are atomic across event loops and in the write-ahead log. In a command, ... stands for
+ * 998 absent keys.
+ */
 @Timeout(120)
 final class MultiKeyAtomicityTest {
     private static final int EVENT_LOOPS = 4;
@@ -167,7 +170,7 @@ final class MultiKeyAtomicityTest {
                 "FLUSHDB",
                 "FLUSHALL"
             })
-    void writeIsOneRecordOfTheLog(String write) throws Exception {
+    void multiKeyWriteIsASingleWalRecord(String write) throws Exception {
         send("FLUSHALL;" + FILL);
         OperationLog log = server.server().log();
         try (WalTailer tail = log.follow(log.oldest())) {
@@ -192,7 +195,7 @@ final class MultiKeyAtomicityTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a", "a ... ..."})
-    void keyThatIsTooLongRefusesTheWholeDeletion(String keys) throws IOException {
+    void oversizedKeyFailsTheWholeDelete(String keys) throws IOException {
         send("SET a 1");
         String names = (keys.replace(" ...", " absent".repeat(998)) + " " + "k".repeat(70_000)).replace(" ", "\",\"");
         assertThat(server.post("/api/v1/kv/mdel", "{\"keys\":[\"" + names + "\"]}")

@@ -54,7 +54,7 @@ final class RateLimitTest {
 
     /** Times in milliseconds: now, quantity -> allowed, remaining, retry after, reset after. */
     @Test
-    void figuresAreThoseOfRedisCell() {
+    void resultsMatchRedisCell() {
         long start = now;
         RateLimit limit = RateLimit.of(5, 1, 1000);
         List<String> wrong = new ArrayList<>();
@@ -91,9 +91,9 @@ final class RateLimitTest {
         return nanos < 0 ? nanos : nanos / MILLI;
     }
 
-    /** A bucket of tokens is another way to compute the same. */
+    /** A token bucket is an equivalent algorithm and serves as the reference model. */
     @Test
-    void randomHistoryEqualsABucketOfTokens() {
+    void randomRequestsMatchATokenBucketModel() {
         SplittableRandom random = new SplittableRandom(TestSeed.get());
         for (int round = 0; round < 20; round++) {
             BigDecimal most = BigDecimal.valueOf(random.nextLong(1, 50));
@@ -117,13 +117,13 @@ final class RateLimitTest {
         }
     }
 
-    /** Without the errors of many divisions. */
+    /** Rounds away the error that repeated division accumulates. */
     private static BigDecimal rounded(BigDecimal tokens) {
         return tokens.setScale(10, RoundingMode.HALF_EVEN);
     }
 
     @Test
-    void callersAtTheSameTimeGetNoMoreThanTheLimit() throws InterruptedException, ExecutionException {
+    void concurrentCallersDoNotExceedTheLimit() throws InterruptedException, ExecutionException {
         RateLimit limit = RateLimit.of(7_000, 1, 60_000);
         int allowed = 0;
         try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
@@ -145,9 +145,9 @@ final class RateLimitTest {
         assertThat(allowed).isEqualTo(7_000);
     }
 
-    /** As after a change of the limit, or when the value comes from a machine whose clock is ahead. */
+    /** Such state occurs after a limit change, or when it comes from a machine whose clock is ahead. */
     @Test
-    void noValueBlocksForLongerThanAnEmptyLimiter() {
+    void retryDelayNeverExceedsThatOfAnEmptyBucket() {
         assertThat(take(RateLimit.of(1, 1, 365 * 86_400_000L), 1).allowed()).isTrue();
         AcquireResult taken = take(RateLimit.of(10, 10, 1000), 1);
         assertThat(taken.allowed()).isFalse();
@@ -155,7 +155,7 @@ final class RateLimitTest {
     }
 
     @Test
-    void limiterExpiresWhenItIsFull() {
+    void limiterKeyExpiresWhenFullyRefilled() {
         assertThat(take(RateLimit.of(3, 3, 1000), 1).allowed()).isTrue();
         now += 333;
         assertThat(exists()).isTrue();
@@ -173,7 +173,7 @@ final class RateLimitTest {
     }
 
     @Test
-    void otherValuesAndImpossibleLimitsAreRefused() {
+    void wrongValueTypeAndInvalidLimitsAreRejected() {
         var _ = kvService.increment(key, 5);
         assertThatThrownBy(() -> take(RateLimit.of(1, 1, 1), 1)).hasMessageContaining("wrong kind of value");
         assertThatThrownBy(() -> RateLimit.of(0, 1, 1)).hasMessageContaining("positive");

@@ -84,7 +84,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void theLimitOfARoomHoldsAcrossNodes() {
+    void roomMemberLimitIsEnforcedAcrossNodes() {
         IntStream.range(0, 3).forEach(node -> join(node, "m" + node));
         assertThatThrownBy(() -> join(1, "late")).hasMessageContaining("presence.members_max");
     }
@@ -101,7 +101,7 @@ class PresenceRelayTest {
         assertThat(nodes.getFirst().totalMembers()).isZero();
     }
 
-    /** The errors that have ended a hold, which is closed then. */
+    /** Returns a list that collects the errors that end the hold. The hold is closed on error. */
     private List<String> refusals(PresenceService.Registration hold, PresenceService.Registration... others) {
         List<String> seen = new ArrayList<>();
         hold.onRefusal(reason -> cluster.loop().execute(() -> {
@@ -127,7 +127,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aNewLeaderKeepsConfirmedJoinsWithinItsReserve() {
+    void newLeaderUsesItsHeapReserveToKeepConfirmedJoins() {
         List<String> refusals = refusals(join(2, "a"));
         cluster.elect(1);
         withHeap(62, () -> cluster.link(0, 2));
@@ -149,7 +149,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aFollowerWithoutHeapForARoomEndsItsSubscriptionsAndMirrorsAllOfItLater() {
+    void followerWithAFullHeapEndsSubscriptionsAndResyncsTheRoomLater() {
         List<List<String>> refusals = List.of(refusals(join(1, "a")), refusalsOfAWatcher(1));
         nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
         withHeap(70, cluster::deliver);
@@ -163,7 +163,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aRoomWithoutAMirrorTakesNoSubscriptionWhileAFormerOneIsOpen() {
+    void droppedRoomMirrorRejectsSubscriptionsUntilOldSubscriptionsClose() {
         join(1, "a");
         nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
         withHeap(70, cluster::deliver);
@@ -173,7 +173,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aFollowerWithoutHeapKeepsTheMembersThatItKnows() {
+    void followerWithAFullHeapAcceptsUpdatesOfExistingMembers() {
         join(0, "a");
         List<String> refusals = refusalsOfAWatcher(1);
         nodes.getFirst().join(ROOM, "a", Bytes.utf8("{}"));
@@ -184,7 +184,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aRoomCanBeLargerThanTheQueueOfALinkAndChangeWhileItIsSent() {
+    void roomLargerThanTheLinkQueueSyncsDespiteConcurrentChanges() {
         cluster.close();
         cluster = new SteppedMemberLinks();
         nodes.clear();
@@ -226,7 +226,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aHandoverShowsNothingIfAllRegisterWithinTheGraceTime() {
+    void leaderChangeEmitsNoEventsIfNodesReregisterWithinTheGracePeriod() {
         IntStream.range(0, 3).forEach(node -> join(node, "m" + node));
         List<List<String>> watchers = List.of(watch(0), watch(1), watch(2));
         cluster.elect(1);
@@ -241,7 +241,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void clientsOfADeadLeaderLeaveAlsoIfItsSuccessorNeverKnewThem() {
+    void clientsOfADeadLeaderLeaveEvenIfUnknownToTheNewLeader() {
         join(0, "gone");
         join(0, "moves");
         List<String> seen = watch(2);
@@ -264,7 +264,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aFollowerForgetsARoomThatItsClientsHaveLeft() {
+    void followerDropsARoomMirrorWhenItsLastClientLeaves() {
         join(0, "a");
         join(1, "b").close();
         cluster.deliver();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What patterns match. */
+/** Tests channel pattern matching. */
 class ChannelPatternTest {
     static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
@@ -44,7 +44,7 @@ class ChannelPatternTest {
         "a*, ab, false",
         "a*.b, a*.b, true",
     })
-    void levelsMatch(String pattern, String channel, boolean expected) {
+    void hierarchicalWildcardsMatchDotSeparatedLevels(String pattern, String channel, boolean expected) {
         WildcardSubscriptionTrie trie = new WildcardSubscriptionTrie();
         trie.put(new PatternSubscribers(ChannelPattern.levels(pattern), 0));
         List<PatternSubscribers> found = new ArrayList<>();
@@ -54,7 +54,7 @@ class ChannelPatternTest {
 
     @ParameterizedTest
     @CsvSource({"h?llo, hello, true", "h*, h.a.b, true", "h[ab]llo, hcllo, false", "a.b, a.b, true", "*, '', true"})
-    void globsMatch(String pattern, String channel, boolean expected) {
+    void globPatternsMatchChannelNames(String pattern, String channel, boolean expected) {
         GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
         globs.put(new PatternSubscribers(ChannelPattern.glob(bytes(pattern)), 0));
         List<PatternSubscribers> found = new ArrayList<>();
@@ -63,7 +63,7 @@ class ChannelPatternTest {
     }
 
     @Test
-    void whatIsOpenToTheEndMustBeTheEnd() {
+    void nonTrailingMultiLevelWildcardAndTooManyLevelsAreRejected() {
         assertThatThrownBy(() -> ChannelPattern.levels("a.>.b")).isInstanceOf(SynapException.class);
         assertThatThrownBy(() -> ChannelPattern.levels("#.b")).isInstanceOf(SynapException.class);
         String many = ".".repeat(ChannelPattern.LEVELS_MAX - 2);
@@ -73,7 +73,7 @@ class ChannelPatternTest {
     }
 
     @Test
-    void withoutAnOpenLevelItIsAChannel() {
+    void patternWithoutWildcardsIsAnExactChannel() {
         assertThat(ChannelPattern.levels("a.b")).isEqualTo(ChannelPattern.channel(bytes("a.b")));
         assertThat(ChannelPattern.levels("a.*").kind()).isEqualTo(ChannelPattern.Kind.LEVELS);
     }

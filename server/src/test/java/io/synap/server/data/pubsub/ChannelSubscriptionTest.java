@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Subscriptions to a real hub; the test's thread publishes. */
+/** Tests subscriptions to a real {@link PubSubService}. The test thread publishes. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChannelSubscriptionTest {
     private final PubSubService pubSub = new PubSubService(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), 0);
@@ -70,7 +70,7 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void messagesAreTheJsonThatWasPublished() {
+    void payloadsAreDeliveredAsJsonTextOrBase64() {
         RecordingSubscriptionSink client = client(10, "{'channels':['a.b']}");
         assertThat(publish("a.b", "{\"x\":[1, 2]}", "plain", "h")).isEqualTo(3);
         pubSub.publish(pubSub.message(bytes("a.b"), new byte[] {(byte) 0xff}, Map.of()));
@@ -85,7 +85,7 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void aMessageThatSeveralTopicsMatchComesOnce() {
+    void messageMatchingSeveralPatternsIsDeliveredOnce() {
         RecordingSubscriptionSink client = client(10, "{'channels':['a.b','a.*','a.>','other']}");
         publish("a.b", "one");
         publish("a.c", "two");
@@ -94,7 +94,7 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void aGroupSharesItsMessages() {
+    void queueGroupDistributesMessagesEvenly() {
         List<RecordingSubscriptionSink> clients = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             clients.add(client(100, "{'channels':['jobs'],'group':'g'}"));
@@ -106,7 +106,7 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void whatCannotBeTakenWaitsInItsOrder() {
+    void messagesAreBufferedInOrderUnderBackpressure() {
         RecordingSubscriptionSink client = client(1, "{'channels':['a']}");
         publish("a", "1", "2", "3");
         assertThat(client.texts("payload")).containsExactly("1");
@@ -129,14 +129,14 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void bytesThatWaitHaveABoundToo() {
+    void subscriberOverTheBufferByteLimitIsDropped() {
         RecordingSubscriptionSink client = client(0, "{'channels':['a']}");
         publish("a", "x".repeat(6_000), "y".repeat(6_000));
         assertThat(client.reason()).isEqualTo(ErrorCode.SLOW_CONSUMER);
     }
 
     @Test
-    void theOldestGiveWayAndTheGapIsWhereTheyWere() {
+    void dropOldestPolicyReplacesDroppedMessagesWithAGapEvent() {
         RecordingSubscriptionSink client = client(1, "{'channels':['a'],'policy':'drop-oldest','buffer':2}");
         publish("a", "1", "2", "3", "4", "5");
         client.give(10);
@@ -147,9 +147,9 @@ final class ChannelSubscriptionTest {
         assertThat(pubSub.dropped(MessageDropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
     }
 
-    /** It has lost all that waited, and then takes messages again: the group must not pass it over for ever. */
+    /** The subscriber drops its whole buffer and then regains credit. The queue group must not skip it forever. */
     @Test
-    void whoTakesMessagesAgainIsNotFull() {
+    void queueGroupResumesDeliveryToARecoveredSlowSubscriber() {
         RecordingSubscriptionSink slow = client(0, "{'channels':['a'],'group':'g','policy':'drop-oldest','buffer':1}");
         publish("a", "x".repeat(12_000));
         slow.give(10);
@@ -159,7 +159,7 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void whatIsRefusedLeavesNothingBehind() {
+    void rejectedSubscribeLeaksNoSubscriptions() {
         RecordingSubscriptionSink client = new RecordingSubscriptionSink(loop, 10);
         for (String arguments : List.of(
                 "{}",

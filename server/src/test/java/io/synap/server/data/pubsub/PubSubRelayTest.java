@@ -152,7 +152,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aMemberGetsOneCopyAndTheLeaderCountsEachSubscriber() {
+    void leaderRelaysOneCopyPerNodeButCountsEverySubscriber() {
         List<Reader> readers = List.of(
                 new Reader(0), new Reader(1), new Reader(1), new Reader(1, "*", null), new Reader(1, "news", "g"));
         cluster.deliver();
@@ -169,7 +169,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aSubscriptionIsConfirmedWhenTheNextLeaderHasEveryBatch() {
+    void subscriptionIsConfirmedAfterFullRegistrationWithTheNewLeader() {
         IntStream.range(0, 4_000)
                 .forEach(i -> List.of(1, 2).forEach(member -> new Reader(member, "channel-" + i, null)));
         CompletionStage<Integer> known = Objects.requireNonNull(hubs.get(1).registeredWithLeader())
@@ -181,7 +181,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aLeaderWithAFullHeapRefusesSubscriptionsOfOtherMembersBeforeItHasThemAll() {
+    void leaderWithAFullHeapRejectsRemoteSubscriptionsMidRegistration() {
         IntStream.range(0, 4_000).forEach(i -> new Reader(1, "channel-" + i, null));
         CompletionStage<Integer> takenAtRefusal = Objects.requireNonNull(new Worker(1).subscription.ready())
                 .handle((_, refusal) -> {
@@ -224,7 +224,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aNewLeaderKeepsConfirmedSubscriptionsWithinItsReserve() {
+    void newLeaderUsesItsHeapReserveToKeepConfirmedSubscriptions() {
         Worker worker = new Worker(2);
         cluster.deliver();
         cluster.elect(1);
@@ -259,7 +259,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aRefusalEndsNoSubscriptionThatTheLeaderHas() {
+    void rejectedSubscriptionDoesNotEndRegisteredSubscriptions() {
         Worker known = new Worker(1);
         cluster.deliver();
         Worker sameGroup = new Worker(1);
@@ -316,7 +316,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aKeyspaceNotificationOfAllMembersArrivesOnce() {
+    void keyspaceNotificationEmittedOnEveryNodeIsDeliveredOnce() {
         Reader plain = new Reader(1);
         Reader forbidden = new Reader(1, "news", "g");
         Reader shared = new Reader(1, "news", "g");
@@ -346,7 +346,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aDeadMemberHoldsPublishersOnlyUntilTheTimeout() {
+    void deadMemberBlocksPublishersOnlyUntilTheTimeout() {
         cluster.elect(1);
         cluster.link(2);
         timeouts.removeLast().run();

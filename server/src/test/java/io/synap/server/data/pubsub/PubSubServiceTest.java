@@ -39,7 +39,7 @@ class PubSubServiceTest {
         second.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }
 
-    /** Notes what it gets. */
+    /** A subscriber that records the messages that it receives. */
     private static final class Reader implements PubSubSubscriber {
         final EventExecutor loop;
         final List<String> got = Collections.synchronizedList(new ArrayList<>());
@@ -107,7 +107,7 @@ class PubSubServiceTest {
         });
     }
 
-    /** Lets messages that are on their way arrive: each hand-over is a task behind those before. */
+    /** Waits for in-flight messages. Each cross-loop delivery is a task that runs after the earlier tasks. */
     private void settle() {
         for (int i = 0; i < 3; i++) {
             on(first, () -> true);
@@ -116,7 +116,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void membersLeaveAGroupAfterTheOtherSubscribersOfItsPattern() {
+    void queueGroupKeepsDeliveringAfterOtherSubscribersOfItsPatternLeave() {
         ChannelPattern jobs = ChannelPattern.levels("jobs");
         List<Reader> readers = List.of(new Reader(first), new Reader(first), new Reader(first));
         List<PubSubSubscription> members =
@@ -147,7 +147,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void otherLoopsAreReachedInOrder() {
+    void messagesReachOtherEventLoopsInOrder() {
         Reader near = new Reader(first);
         Reader far = new Reader(second);
         subscribe(near, ChannelPattern.channel(bytes("c")), null);
@@ -171,7 +171,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void whatIsPublishedAfterAnotherMessageArrivesAfterIt() {
+    void publishOrderIsPreservedAcrossPublisherThreads() {
         Reader byName = new Reader(second);
         Reader byPattern = new Reader(second);
         Reader inGroup = new Reader(second);
@@ -192,7 +192,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void aThreadOutsideReachesEveryLoop() {
+    void publishFromAnExternalThreadReachesEveryEventLoop() {
         Reader near = new Reader(first);
         Reader far = new Reader(second);
         subscribe(near, ChannelPattern.levels(">"), null);
@@ -207,7 +207,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void aMessageAboutAKeyIsForClientsThatMayReadTheKey() {
+    void keyspaceNotificationReachesOnlyClientsThatMayReadTheKey() {
         Reader all = new Reader(first);
         Reader some = new Reader(second);
         some.permissions = EffectivePermissions.of(List.of(PermissionGrant.of("kv:a*", List.of("read"))), "");
@@ -233,7 +233,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void aQueueGroupGetsEachMessageOnceInTurns() {
+    void queueGroupDeliversRoundRobinAndSkipsFullSubscribers() {
         List<Reader> readers = List.of(new Reader(first), new Reader(second), new Reader(first));
         ChannelPattern pattern = ChannelPattern.levels("jobs.*");
         readers.forEach(reader -> subscribe(reader, pattern, "workers"));
@@ -250,7 +250,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void whoHasUnsubscribedGetsNothingMore() {
+    void unsubscribeStopsDeliveryAndIsIdempotent() {
         Reader reader = new Reader(first);
         PubSubSubscription one = subscribe(reader, ChannelPattern.channel(bytes("a")), null);
         PubSubSubscription two = subscribe(reader, ChannelPattern.glob(bytes("*")), null);
@@ -266,7 +266,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void whatWasPublishedBeforeIsNotForALateSubscriber() {
+    void subscriberGetsNoMessagePublishedBeforeItSubscribed() {
         Reader early = new Reader(second);
         Reader late = new Reader(second);
         subscribe(early, ChannelPattern.channel(bytes("a")), null);
@@ -284,7 +284,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void limitsAreKept() {
+    void subscriptionCountChannelLengthAndMessageSizeLimitsAreEnforced() {
         pubSub = new PubSubService(new PubSubLimits(2, 8, 16), Clock.systemUTC(), 0);
         Reader reader = new Reader(first);
         subscribe(reader, ChannelPattern.channel(bytes("a")), null);
@@ -327,7 +327,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void manySubscribersComeAndGo() {
+    void unsubscribingManyChannelsAndPatternsLeavesNoState() {
         Map<String, PubSubSubscription> standing = new HashMap<>();
         Reader reader = new Reader(first);
         on(first, () -> {

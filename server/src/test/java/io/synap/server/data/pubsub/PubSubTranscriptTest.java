@@ -31,13 +31,13 @@ class PubSubTranscriptTest {
         return client;
     }
 
-    /** Publishes until the given number of subscribers gets it: connections are spread over event loops. */
+    /** Returns the expected PUBLISH reply for this number of receivers. */
     private static String published(int receivers) {
         return ":" + receivers + "\r\n";
     }
 
     @Test
-    void whatIsPublishedArrivesOnEveryLoop() throws IOException {
+    void messagesReachResp2AndResp3SubscribersOnEveryEventLoop() throws IOException {
         try (RawRespConnection publisher = connect();
                 RawRespConnection one = connect();
                 RawRespConnection two = connect();
@@ -62,7 +62,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void aSubscriberOfResp2IsRefusedMostCommands() throws IOException {
+    void resp2SubscribedModeRejectsNonPubSubCommands() throws IOException {
         try (RawRespConnection client = connect()) {
             client.call("SUBSCRIBE", "a");
             assertThat(client.call("CLIENT", "LIST"))
@@ -76,7 +76,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void resetLeavesEverything() throws IOException {
+    void resetRemovesAllSubscriptions() throws IOException {
         try (RawRespConnection client = connect();
                 RawRespConnection other = connect()) {
             client.send(RawRespConnection.encode(List.of("SUBSCRIBE", "a", "b")));
@@ -93,7 +93,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void whoIsGoneIsForgotten() throws Exception {
+    void disconnectRemovesSubscriptions() throws Exception {
         try (RawRespConnection client = connect()) {
             client.call("SUBSCRIBE", "a");
         }
@@ -106,7 +106,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void messagesComeWhileACommandWaits() throws IOException {
+    void resp3ClientReceivesPushesDuringABlockingCommand() throws IOException {
         try (RawRespConnection client = connectResp3();
                 RawRespConnection other = connect()) {
             client.call("SUBSCRIBE", "a");
@@ -140,7 +140,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void manySubscriptionsOfOneConnectionAreFine() throws IOException {
+    void connectionCanSubscribeToTenThousandChannels() throws IOException {
         try (RawRespConnection client = connect();
                 RawRespConnection other = connect()) {
             StringBuilder subscribe = new StringBuilder("*10001\r\n$9\r\nSUBSCRIBE\r\n");
@@ -157,7 +157,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void limitsAreReportedAndWhatWasDoneBeforeStands() throws IOException {
+    void oversizedChannelOrMessageIsRejectedAfterEarlierChannelsAreSubscribed() throws IOException {
         try (RawRespConnection client = connect()) {
             String tooLong = "x".repeat(1025);
             client.send(RawRespConnection.encode(List.of("SUBSCRIBE", "a", tooLong)));

@@ -23,7 +23,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Which messages cross to another shard group. Invalidations are only recorded, so each test also shows a lost one. */
+/**
+ * Tests which messages are forwarded to another shard group. Invalidations are recorded but not delivered, so each test
+ * also covers a lost invalidation.
+ */
 class RemoteGroupInterestTest {
     private static final int SENDER = 2;
 
@@ -82,21 +85,21 @@ class RemoteGroupInterestTest {
         return new ForwardedPubSubMessage(leader.pubSub.message(utf8(channel), utf8("text"), Map.of()), sharded);
     }
 
-    /** Publishes one batch, and returns the channels of the messages that cross. */
-    private List<String> crossing(boolean outdated, String... channels) throws Exception {
+    /** Publishes one batch and returns the channels of the forwarded messages. */
+    private List<String> forwardedChannels(boolean outdated, String... channels) throws Exception {
         return copy.select(Stream.of(channels).map(each -> message(each, false)).toList(), outdated).stream()
                 .map(each -> new String(each.message().channel(), StandardCharsets.UTF_8))
                 .toList();
     }
 
     @Test
-    void onlyMessagesWithSubscribersCrossInTheirOrder() throws Exception {
+    void onlyMessagesWithRemoteSubscribersAreForwardedInOrder() throws Exception {
         subscribe("news");
         subscribe("orders.*.paid");
         subscribe(ChannelPattern.glob(utf8("h?llo*")));
         subscribe(ChannelPattern.shardChannel(utf8("sharded")));
 
-        assertThat(crossing(false, "hello!", "sport", "orders.eu.paid", "orders.eu", "sharded", "news"))
+        assertThat(forwardedChannels(false, "hello!", "sport", "orders.eu.paid", "orders.eu", "sharded", "news"))
                 .containsExactly("hello!", "orders.eu.paid", "news");
         assertThat(copy.hasSubscriber(message("sharded", true))).isTrue();
         assertThat(copy.hasSubscriber(message("news", true))).isFalse();
@@ -104,20 +107,20 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void subscriptionThatTheCopyLacksGetsItsFirstMessage() throws Exception {
+    void subscriptionMissingFromTheCachedInterestGetsItsFirstMessage() throws Exception {
         subscribe("old");
-        assertThat(crossing(false, "old", "news")).containsExactly("old");
+        assertThat(forwardedChannels(false, "old", "news")).containsExactly("old");
 
         subscribe("news");
         subscribe("orders.>");
 
-        assertThat(crossing(false, "news", "old", "orders.eu")).containsExactly("news", "old", "orders.eu");
+        assertThat(forwardedChannels(false, "news", "old", "orders.eu")).containsExactly("news", "old", "orders.eu");
         assertThat(invalidated).containsExactly(SENDER);
     }
 
     @Test
-    void lingeringMessageDoesNotReachALaterSubscription() throws Exception {
-        assertThat(crossing(false, "news")).isEmpty();
+    void bufferedMessageIsNotForwardedToALaterSubscription() throws Exception {
+        assertThat(forwardedChannels(false, "news")).isEmpty();
         // A stalled thread makes the estimate of the subscription's time earlier.
         Eventually.holds(() -> {
             ForwardedPubSubMessage early = message("news", false);
@@ -132,32 +135,32 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void messagesStopAfterTheLastSubscriber() throws Exception {
+    void forwardingStopsAfterTheLastUnsubscribe() throws Exception {
         PubSubSubscription first = subscribe("orders.>");
         PubSubSubscription second = subscribe("orders.>");
         leader.pubSub.unsubscribe(first);
-        assertThat(crossing(true, "orders.eu")).containsExactly("orders.eu");
+        assertThat(forwardedChannels(true, "orders.eu")).containsExactly("orders.eu");
 
         leader.pubSub.unsubscribe(second);
 
         assertThat(invalidated).containsExactly(SENDER);
-        assertThat(crossing(true, "orders.eu")).isEmpty();
+        assertThat(forwardedChannels(true, "orders.eu")).isEmpty();
     }
 
     @Test
-    void nextLeaderReplacesTheCopyAlsoAtTheSameVersion() throws Exception {
+    void leaderChangeReplacesTheCachedInterestEvenAtTheSameVersion() throws Exception {
         subscribe("before");
-        assertThat(crossing(false, "before", "after")).containsExactly("before");
+        assertThat(forwardedChannels(false, "before", "after")).containsExactly("before");
 
         leader = new Leader();
         subscribe("after");
 
-        assertThat(crossing(false, "before", "after")).containsExactly("after");
+        assertThat(forwardedChannels(false, "before", "after")).containsExactly("after");
     }
 
     @Test
-    void subscriptionThatRegistersAgainAfterAnElectionGetsWhatHasWaited() throws Exception {
-        assertThat(crossing(false, "news")).isEmpty();
+    void subscriptionReregisteredAfterAnElectionGetsBufferedMessages() throws Exception {
+        assertThat(forwardedChannels(false, "news")).isEmpty();
         ForwardedPubSubMessage waiting = message("news", false);
         Eventually.until(() -> System.nanoTime() - waiting.createdNanos() > 20_000_000);
 
@@ -168,45 +171,45 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void copyGetsChangesAndASnapshotOnlyIfItIsFarBehind() throws Exception {
-        assertThat(crossing(false, "user.0")).isEmpty();
+    void interestSyncSendsDeltasUnlessTheCacheIsFarBehind() throws Exception {
+        assertThat(forwardedChannels(false, "user.0")).isEmpty();
         subscribeMany(5_000);
-        assertThat(crossing(false, "user.0", "user.4999", "news")).containsExactly("user.0", "user.4999");
+        assertThat(forwardedChannels(false, "user.0", "user.4999", "news")).containsExactly("user.0", "user.4999");
 
         subscribe("news");
 
-        assertThat(crossing(false, "user.0", "news")).containsExactly("user.0", "news");
+        assertThat(forwardedChannels(false, "user.0", "news")).containsExactly("user.0", "news");
         assertThat(responseBytes.getLast()).isLessThan(100);
     }
 
     @Test
-    void everythingCrossesWhileTheInterestExceedsItsBound() throws Exception {
+    void allMessagesAreForwardedWhileTheInterestSetExceedsItsLimit() throws Exception {
         List<PubSubSubscription> many = subscribeMany(8_000);
-        assertThat(crossing(false, "news")).containsExactly("news");
+        assertThat(forwardedChannels(false, "news")).containsExactly("news");
         assertThat(responseBytes).containsExactly(1);
 
         many.subList(1, many.size()).forEach(leader.pubSub::unsubscribe);
 
-        assertThat(crossing(true, "news", "user.0", "user.1")).containsExactly("user.0");
+        assertThat(forwardedChannels(true, "news", "user.0", "user.1")).containsExactly("user.0");
     }
 
     @Test
-    void everythingCrossesToALeaderOfAnEarlierVersion() throws Exception {
-        assertThat(crossing(false, "news")).isEmpty();
+    void allMessagesAreForwardedToALeaderWithoutInterestSupport() throws Exception {
+        assertThat(forwardedChannels(false, "news")).isEmpty();
 
         failure = ErrorCode.NOT_SUPPORTED;
-        assertThat(crossing(false, "news")).containsExactly("news");
+        assertThat(forwardedChannels(false, "news")).containsExactly("news");
 
         failure = null;
-        assertThat(crossing(true, "news")).isEmpty();
+        assertThat(forwardedChannels(true, "news")).isEmpty();
     }
 
     @Test
-    void nothingIsDiscardedWithoutAResponse() throws Exception {
-        assertThat(crossing(false, "news")).isEmpty();
+    void failedInterestRpcThrowsInsteadOfDroppingMessages() throws Exception {
+        assertThat(forwardedChannels(false, "news")).isEmpty();
 
         failure = ErrorCode.NO_LEADER;
 
-        assertThatThrownBy(() -> crossing(false, "news")).isInstanceOf(SynapException.class);
+        assertThatThrownBy(() -> forwardedChannels(false, "news")).isInstanceOf(SynapException.class);
     }
 }

@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How deliveries are named. */
+/** Tests the parsing of delivery receipts. */
 final class DeliveryReceiptParserTest {
     private static DeliveryReceiptParser parse(String text) {
         return new DeliveryReceiptParser().parse(new NativeByteString().set(text));
     }
 
     @Test
-    void aReceiptNamesTheLastMessageAndTheLastDeliveryThatThereCanBe() {
+    void maximumMessageIdAndDeliveryNumberAreParsed() {
         DeliveryReceiptParser receipt = parse("281474976710655-2147483647");
         assertThat(receipt.id()).isEqualTo((1L << 48) - 1);
         assertThat(receipt.delivery()).isEqualTo(Integer.MAX_VALUE);
@@ -25,7 +25,7 @@ final class DeliveryReceiptParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "0", "-1", "1-", "1-0", "1-2147483648", "1-1-1", "+1", "1 ", "1000000000000000"})
-    void whatIsNoReceiptIsRefused(String text) {
+    void malformedReceiptIsRejected(String text) {
         assertThatThrownBy(() -> parse(text)).isInstanceOf(SynapException.class);
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues of a whole server: the same refusals on every transport, metrics, and what a restart keeps. */
+/** Tests queues on a full server: identical errors on every transport, metrics, and recovery after a restart. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class QueueServerTest {
 
@@ -53,7 +53,7 @@ class QueueServerTest {
         return json.replace('\'', '"');
     }
 
-    /** A refusal, and how to meet it over each transport. */
+    /** An error and the request that causes it on each transport. */
     enum Refusal {
         UNKNOWN(
                 ErrorCode.QUEUE_NOT_FOUND,
@@ -131,7 +131,7 @@ class QueueServerTest {
 
     @ParameterizedTest
     @EnumSource
-    void refusalsAreTheSameOnEveryTransport(Refusal refusal) throws Exception {
+    void errorCodesAreTheSameOnEveryTransport(Refusal refusal) throws Exception {
         TestServer server = TestServer.start(
                 config("persistence.enabled=false", "limits.queues_max=2", "limits.message_bytes_max=1kb"));
         try (RespClient client = new RespClient(server.respPort())) {
@@ -166,7 +166,7 @@ class QueueServerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aRestartKeepsWhatWasAcknowledgedAsItWas(boolean snapshot) throws Exception {
+    void acknowledgedQueueWritesSurviveARestart(boolean snapshot) throws Exception {
         TestServer server = TestServer.start(config("expiry.interval_millis=60000"));
         Map<String, Object> before;
         try (RespClient client = new RespClient(server.respPort())) {
@@ -216,7 +216,7 @@ class QueueServerTest {
         return messages.stream().map(each -> list(each).getFirst());
     }
 
-    /** Metrics and settings, but for those that change by themselves. */
+    /** Returns the queue's statistics and settings, except those that change without a command. */
     private static Map<String, Object> stats(RespClient client) throws IOException {
         Map<String, Object> stats = new LinkedHashMap<>();
         List<?> flat = list(client.call("QSTATS", "jobs"));

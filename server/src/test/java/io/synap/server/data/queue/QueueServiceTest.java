@@ -82,7 +82,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void whatTheCommandsWriteIsWhatTheCodecWrites() {
+    void serviceCallsProduceTheSameStateAsCodecEncodedOperations() {
         queueService.configure(name, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
         QueueMessageOptions options = new QueueMessageOptions();
         queueService.beginPublish(name);
@@ -130,7 +130,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void errorsOfConsumersAreShortenedAboveTheReserveOfMemory() {
+    void consumerErrorTextsAreTruncatedOnceTheMemoryReserveIsUsed() {
         int batches = 30;
         queueService.configure(name, Mode.CREATE, Map.of());
         for (int batch = 0; batch < batches; batch++) {
@@ -218,7 +218,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void whatIsOutOfBoundsIsRefusedBeforeItIsWritten() {
+    void outOfRangeArgumentsAreRejectedBeforeAnyWrite() {
         QueueMessageOptions options = new QueueMessageOptions();
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> queueService.configure(text(""), Mode.EITHER, Map.of()));
         assertRefused(
@@ -248,7 +248,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void thereAreAsManyQueuesAsTheLimitAllows() {
+    void queueCreationBeyondTheLimitIsRejected() {
         for (String queue : List.of("b", "c", "a")) {
             assertThat(queueService.configure(text(queue), Mode.CREATE, Map.of()).number())
                     .isEqualTo(1);
@@ -288,7 +288,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void aLargePayloadCanBeHeldBeyondTheReceive() {
+    void retainedLargePayloadStaysReadableAfterTheReceive() {
         queueService.configure(name, Mode.CREATE, Map.of());
         queueService.beginPublish(name);
         NativeByteString payload = text("x".repeat(50_000));
@@ -304,7 +304,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void whatDoesNotFitIntoMemoryIsRefusedAndWhatGivesMemoryBackIsNot() {
+    void fullMemoryRejectsPublishButAllowsReceiveAndAck() {
         QueueService bounded = commands(20_000);
         bounded.configure(name, Mode.CREATE, Map.of());
         NativeByteString payload = text("x".repeat(1_000));

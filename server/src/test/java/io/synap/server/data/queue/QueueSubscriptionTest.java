@@ -50,7 +50,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Subscriptions to a real queue on event loops of their own; publishers and others are the test's thread. */
+/**
+ * Tests subscriptions to a real queue on dedicated event loops. Publishers and other clients run on the test thread.
+ */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class QueueSubscriptionTest {
     private static final QueueLimits LIMITS = new QueueLimits(64 * 1024, 100);
@@ -69,7 +71,7 @@ final class QueueSubscriptionTest {
     private final NativeByteString text = new NativeByteString();
     private final List<Loop> loops = List.of(new Loop(), new Loop());
 
-    /** An event loop with its own way to the queues. */
+    /** An event loop with its own shard accessor and subscription source. */
     private final class Loop {
         final EventExecutor executor = new DefaultEventExecutor();
         final ShardAccessor access = node.newAccess();
@@ -169,7 +171,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void whatIsThereAndWhatComesIsSent() {
+    void backlogAndNewMessagesAreDelivered() {
         publish("one", "{\"a\":1}");
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c'}");
@@ -183,7 +185,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void thePrefetchLimitHoldsOnEveryWayToSettle() {
+    void prefetchLimitHoldsForEverySettlementMethod() {
         publish(0, 10);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         SubscriptionHandle subscription =
@@ -210,7 +212,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void aLeaseThatEndsFreesItsPlace() {
+    void expiredLeaseFreesAPrefetchSlot() {
         publish("a", "b");
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         configure(Map.of(QueueSetting.BACKOFF_MIN_MILLIS, 60_000L));
@@ -219,7 +221,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void aLeaseThatIsShortenedFreesItsPlaceWhenItEnds() {
+    void shortenedLeaseFreesAPrefetchSlotOnExpiry() {
         publish("a", "b");
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         configure(Map.of(QueueSetting.BACKOFF_MIN_MILLIS, 60_000L));
@@ -232,7 +234,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void nothingIsHandedOutWithoutRoom() {
+    void noMessageIsDeliveredWithoutCredit() {
         publish(0, 5);
         RecordingSubscriptionSink client = loops.getFirst().client(0);
         client.open(loops.getFirst().source, "{'queue':'jobs'}");
@@ -245,7 +247,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void batchesShareAFrame() {
+    void batchOptionDeliversSeveralMessagesPerFrame() {
         publish(0, 7);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs','batch':3,'prefetch':5}");
@@ -259,7 +261,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void withoutAcksNothingIsInHand() {
+    void noAckSubscriptionIsNotLimitedByPrefetch() {
         publish(0, 20);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs','no_ack':true,'prefetch':1}");
@@ -268,7 +270,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void subscribersTakeTurns() {
+    void messagesAreDistributedRoundRobinAmongSubscribers() {
         RecordingSubscriptionSink one = loops.getFirst().client(1000);
         RecordingSubscriptionSink two = loops.getLast().client(1000);
         one.open(loops.getFirst().source, "{'queue':'jobs','consumer':'one'}");
@@ -282,7 +284,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void whatAClosedSubscriptionHadInHandComesBackAtOnceAndNeverDies() {
+    void closeRequeuesUnackedMessagesWithoutDeadLetteringThem() {
         configure(Map.of(QueueSetting.MAX_DELIVERIES, 1L));
         publish(0, 600);
         for (int i = 0; i < 3; i++) {
@@ -300,7 +302,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void messagesOfASubscriptionThatClosesDuringAScriptReturnAfterIt() {
+    void closeDuringAScriptRequeuesMessagesAfterTheScriptEnds() {
         publish("a");
         Loop loop = loops.getFirst();
         RecordingSubscriptionSink client = loop.client(100);
@@ -319,7 +321,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void aQueueThatGoesEndsItsSubscriptions() {
+    void deletingAQueueEndsItsSubscriptions() {
         publish("a");
         RecordingSubscriptionSink waiting = loops.getFirst().client(100);
         RecordingSubscriptionSink full = loops.getFirst().client(100);
@@ -335,7 +337,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void aPausedQueueGoesOnWhenItIsResumed() {
+    void pausedQueueDeliversOnlyAfterResume() {
         queueService.pause(queue, true);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs'}");
@@ -346,9 +348,9 @@ final class QueueSubscriptionTest {
     }
 
     /**
-     * Clients that come, take what they are given, settle it here or there or not at all, and go, while others publish.
-     * None ever has more than its prefetch, every message is acknowledged in the end, and then a new subscription
-     * still gets all that it may: nothing has leaked.
+     * Random clients subscribe, receive, settle messages in various ways or not at all, and disconnect while others
+     * publish. No client exceeds its prefetch, every message is eventually acknowledged, and a final subscription still
+     * gets its full prefetch, so nothing has leaked.
      */
     @Test
     void randomClientsNeverExceedThePrefetchAndLoseNothing() {
@@ -415,7 +417,7 @@ final class QueueSubscriptionTest {
         return client;
     }
 
-    /** Settles one; true when it is in nobody's hand any more, be it because its lease had ended. */
+    /** Settles one delivery. Returns true if it is no longer in flight, including when its lease has expired. */
     private static boolean settle(
             QueueService queueService, NativeByteString queue, String receipt, int how, Set<String> acked) {
         queueService.access().tick();
@@ -434,7 +436,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void anyCreditMayBeGivenAtFirst() {
+    void initialCreditMayBeZeroOrIntMax() {
         publish(0, 1);
         RecordingSubscriptionSink none = loops.getFirst().client(0);
         none.open(loops.getFirst().source, "{'queue':'jobs','credit':0}");
@@ -445,7 +447,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void aNameThatIsNoConsumersIsRefused() {
+    void invalidSubscribeArgumentsAreRejected() {
         RecordingSubscriptionSink client = loops.getFirst().client(1);
         for (String arguments : List.of(
                 "{'queue':'none'}",

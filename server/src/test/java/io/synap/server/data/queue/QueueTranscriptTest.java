@@ -74,7 +74,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void batchesGoBothWays() throws IOException {
+    void publishReceiveAndAckSupportBatches() throws IOException {
         talk("""
             QCREATE b                                     -> +OK|
             QMPUBLISH b COUNT 3 x y z PRIORITY 7          -> *3|$1|1|$1|2|$1|3|
@@ -86,7 +86,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void messagesComeBackAtOnceWhenTheyAreGivenBack() throws IOException {
+    void nackedMessageIsRedeliveredImmediately() throws IOException {
         talk("""
             QCREATE q MAXDELIVERIES 3                     -> +OK|
             QPUBLISH q a                                  -> $1|1|
@@ -105,7 +105,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void whatIsRejectedIsADeadLetterUntilItIsRedriven() throws IOException {
+    void rejectedMessageIsDeadLetteredUntilRedriven() throws IOException {
         talk("""
             QCREATE q                                     -> +OK|
             QPUBLISH q a                                  -> $1|1|
@@ -150,7 +150,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void publishingTwiceWithOneIdPublishesOnce() throws IOException {
+    void publishWithARepeatedDedupIdIsDeduplicated() throws IOException {
         talk("""
             QCREATE q                                     -> +OK|
             QPUBLISH q a DEDUP order-1                    -> $1|1|
@@ -184,7 +184,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void badSettingsAreRefusedWithTheirBounds() throws IOException {
+    void invalidSettingsAreRejectedWithTheAllowedRange() throws IOException {
         talk("""
             QCREATE q LEASE 0                             -> -ERR 'LEASE' must be from 1 to 3162240000000|
             QCREATE q PRIORITY 10                         -> -ERR 'PRIORITY' must be from 0 to 9|
@@ -207,7 +207,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void everyCommandSaysWhenThereIsNoQueue() throws IOException {
+    void commandsOnAMissingQueueReturnQueueNotFound() throws IOException {
         for (String command : List.of(
                 "QPUBLISH no x",
                 "QMPUBLISH no COUNT 1 x",
@@ -233,7 +233,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void figuresAndSettingsAreAMap() throws IOException {
+    void qstatsReturnsStatisticsAndSettingsAsAMap() throws IOException {
         client.call("QCREATE", "q", "LEASE", "1234");
         String stats = client.call("QSTATS", "q");
         assertThat(stats)
@@ -249,7 +249,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void payloadsOfEverySizeComeBackAsTheyWere() throws IOException {
+    void payloadsUpToTheSizeLimitRoundTrip() throws IOException {
         client.call("QCREATE", "q");
         for (int size : new int[] {0, 1, 100, 16_383, 16_384, 16_385, 65_536, 300_000, 1 << 20}) {
             String payload = "p".repeat(size);
@@ -264,7 +264,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void manyLargePayloadsComeInPartsOfABoundedSize() throws IOException {
+    void receiveOfLargePayloadsIsCappedByReplySize() throws IOException {
         client.call("QCREATE", "q");
         int messages = 40;
         String payload = "p".repeat(1 << 20);
@@ -283,7 +283,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void whoWaitsGetsWhatIsPublishedAndTheFirstIsServedFirst() throws IOException {
+    void blockedReceiversAreServedInFifoOrder() throws IOException {
         client.call("QCREATE", "q");
         try (RawRespConnection first = new RawRespConnection(server.port());
                 RawRespConnection second = new RawRespConnection(server.port())) {

@@ -36,7 +36,7 @@ class ParallelScriptsTest {
     private static final int LOOPS = 2;
     private static final int ACCOUNTS = 6;
 
-    /** Runs until its argument has a subscriber. */
+    /** A script that runs until the channel in its argument has a subscriber. */
     private static final String LONG =
             "redis.call('incr', KEYS[1]) while redis.call('pubsub', 'numsub', ARGV[1])[2] == 0 do"
                     + " for i = 1, 1e4 do end end return redis.call('incr', KEYS[1])";
@@ -51,7 +51,7 @@ class ParallelScriptsTest {
 
     private final RespTestServer server = RespTestServer.onLoops(LOOPS);
 
-    // The server assigns connections to its loops in turn.
+    // The server assigns connections to its event loops round-robin.
     private final RawRespConnection first = new RawRespConnection(server.port());
     private final RawRespConnection second = new RawRespConnection(server.port());
     private final RawRespConnection third = new RawRespConnection(server.port());
@@ -88,7 +88,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void restrictionInTransactionEndsWithItsScript() throws IOException {
+    void declaredKeyRestrictionDoesNotApplyToLaterTransactionCommands() throws IOException {
         first.call("MULTI");
         first.call("EVAL", "return redis.call('incr', 'b')", "1", "a");
         first.call("INCR", "b");
@@ -96,7 +96,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void twoLongScriptsKeepTheirShardsUntilEachHasEnded() throws IOException {
+    void parallelLongScriptsEachHoldTheirShardLocksUntilTheyEnd() throws IOException {
         startTogether(List.of("EVAL", LONG, "1", "a", "go-a"), List.of("EVAL", LONG, "1", "b", "go-b"));
         try (RawRespConnection onSecondLoop = new RawRespConnection(server.port());
                 RawRespConnection reader = new RawRespConnection(server.port())) {
@@ -142,7 +142,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void scriptRemovesItsStreamBesideTheExclusiveGroupOfAnother() throws IOException {
+    void scriptDeletingAStreamKeepsExclusiveGroupsOfOtherStreams() throws IOException {
         createRoomWithGroup("other", "b");
         first.call("XADD", "a", "*", "f", "v");
 
@@ -152,7 +152,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void scriptRemovesItsStreamWithItsExclusiveGroupButUsesNoKeyThere() throws IOException {
+    void scriptDeletesAStreamsExclusiveGroupButCannotAccessKeysInThatShard() throws IOException {
         createRoomWithGroup("a", "b");
 
         assertThat(first.call("EVAL", "return redis.call('incr', 'b')", "1", "a"))

@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A limit that Redis does not have refuses a transaction before its first change. Each transaction begins by popping a job. */
+/**
+ * Tests that a Synap-specific limit rejects a transaction before its first write. Each transaction begins by popping a
+ * job.
+ */
 @Timeout(120)
 final class RefusalBeforeChangeTest {
     private static LogServerFixture server;
@@ -112,7 +115,7 @@ final class RefusalBeforeChangeTest {
         COPY room copy                 | limits.groups_max
         DEL MANY;DEL MANY;SET done 1   | limits.transaction_bytes_max
         """)
-    void limitRefusesTheWholeTransaction(String commands, String reason) throws IOException {
+    void exceededLimitAbortsTheWholeTransaction(String commands, String reason) throws IOException {
         assertThat(exec(commands)).contains("EXECABORT");
         assertThat(run(commands)).contains(reason);
         assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
@@ -120,7 +123,7 @@ final class RefusalBeforeChangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"PUBLISH news LONG", "PUBLISH LONG job", "SPUBLISH room event LONG"})
-    void messageThatCannotBePublishedRefusesTheWholeTransaction(String command) throws IOException {
+    void oversizedPublishAbortsTheWholeTransaction(String command) throws IOException {
         assertThat(exec(command)).contains("EXECABORT");
         assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
     }
@@ -132,7 +135,7 @@ final class RefusalBeforeChangeTest {
         stream.publish  | 'room':'room','event':'e','data':'LONG'                      | MESSAGE_TOO_LARGE
         queue.mpublish  | 'queue':'q','messages':[{'payload':'a'},{'payload':'b'}]     | QUEUE_FULL
         """)
-    void namedCommandRefusesTheWholeTransaction(String command, String fields, String code) throws IOException {
+    void jsonCommandOverALimitAbortsTheWholeTransaction(String command, String fields, String code) throws IOException {
         assertThat(post("{'command':'list.lpop','payload':{'key':'jobs'}},{'command':'" + command + "','payload':{"
                         + fields.replace("LONG", "x".repeat(2000)) + "}}"))
                 .contains(code);
@@ -202,14 +205,14 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void overshootAfterTheFirstWriteIsBounded() throws IOException {
+    void scriptExceedsTheRoomLimitOnlyByABoundedAmount() throws IOException {
         assertThat(redis.call("EVAL", "for i = 1, 25 do redis.call('XADD', i, '*', 'f', 'v') end", "0"))
                 .asString()
                 .contains("there are 24 rooms");
     }
 
     @Test
-    void nothingIsFlushedAfterAResultThatIsTooLarge() throws IOException {
+    void flushdbIsNotExecutedAfterAnOversizedReply() throws IOException {
         assertThat(post("{'command':'kv.get','payload':{'key':'large'}},"
                         + "{'command':'redis.call','payload':{'args':['EVAL','redis.call(ARGV[1])','0','FLUSHDB']}}"))
                 .contains("REPLY_TOO_LARGE");
@@ -217,7 +220,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void checkedCommandsTakeEffectOnceAndKeepTheErrorsOfRedis() throws IOException {
+    void prevalidatedCommandsExecuteOnceAndKeepRedisErrors() throws IOException {
         try (RespClient subscriber = new RespClient(server.server().respPort())) {
             subscriber.call("SUBSCRIBE", "news");
             assertThat(exec("XADD large * f v;APPEND text ab;PUBLISH news once;SELECT 1;APPEND large a;SELECT 0"))
@@ -266,7 +269,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void dependentPublishOvershootsAFullQueueOnce() throws IOException {
+    void transactionThatReceivesThenPublishesMayOverfillAQueueOnce() throws IOException {
         String commands = "QRECEIVE q c NOACK;QPUBLISH q a;QPUBLISH q b;QPUBLISH q c";
         assertThat(exec(commands)).doesNotContain("ErrorReply");
         assertThat(exec(commands)).contains("EXECABORT");
@@ -285,7 +288,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void scriptThatReachesTheTransactionLimitStoresWhatItHasPopped() throws IOException {
+    void scriptReachingTheTransactionLimitDoesNotLoseAPoppedElement() throws IOException {
         assertThat(eval("""
             while true do
               local job = redis.call('LPOP', 'jobs')
@@ -297,7 +300,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void overshootIsReplayedFromTheLog(@TempDir Path folder) throws IOException {
+    void writesThatExceededALimitAreReplayedFromTheWal(@TempDir Path folder) throws IOException {
         String[] settings = {"persistence.segment_bytes=4mb", "limits.value_bytes_max=1kb"};
         try (var first = TestServer.restarting(folder, settings);
                 RespClient client = new RespClient(first.respPort())) {

@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Scripts and functions answer as in Redis. */
+/** Compares the replies of scripts and functions with Redis. */
 @Tag("ci")
 class ScriptComparisonTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void commandsAndScriptsAnswerAsInRedis(int version) throws IOException {
+    void scriptAndFunctionRepliesMatchRedis(int version) throws IOException {
         List<List<String>> commands = new ArrayList<>(RedisComparisonTest.script("/resp/scripts.txt"));
         try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("/resp/scripts.lua"))) {
             new String(in.readAllBytes(), StandardCharsets.US_ASCII)
@@ -41,7 +41,7 @@ class ScriptComparisonTest {
     }
 
     @Test
-    void dumpedLibrariesAreRestoredByTheOtherServer() throws IOException {
+    void functionDumpsAreInterchangeableWithRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same(
                     "FUNCTION",

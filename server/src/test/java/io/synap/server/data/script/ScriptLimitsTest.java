@@ -25,7 +25,7 @@ class ScriptLimitsTest {
     private static final int LONG_MILLIS = 60_000;
     private static final long BYTES = 8L << 20;
 
-    /** Its shard is not that of the other key. */
+    /** A key in a different shard than {@link #OTHER_KEY}. */
     private static final String KEY = "a";
 
     private static final String OTHER_KEY = "b";
@@ -145,12 +145,12 @@ class ScriptLimitsTest {
                 "getmetatable('').__index = nil",
                 "select(2, pairs(redis)).call = nil"
             })
-    void recursionAndForbiddenThingsAreErrors(String script) throws IOException {
+    void infiniteRecursionAndSandboxViolationsReturnErrors(String script) throws IOException {
         assertThat(eval(script)).contains("-ERR ").doesNotContain("internal");
     }
 
     @Test
-    void serverIsAnotherNameOfTheTableRedis() throws IOException {
+    void luaGlobalServerIsAnAliasOfRedis() throws IOException {
         assertThat(eval("return server.call('incr', KEYS[1])")).isEqualTo(":1\r\n");
         String library = "#!lua name=valkey\n"
                 + "server.register_function('count', function(keys) return server.call('incr', keys[1]) end)";
@@ -162,7 +162,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void settingsOfOneScriptDoNotReachTheNext() throws IOException {
+    void cjsonAndGcSettingsDoNotLeakToTheNextScript() throws IOException {
         assertThat(eval("cjson.encode_number_precision(2) return cjson.encode(1.234)"))
                 .contains("1.2\r");
         assertThat(eval("return cjson.encode(1.234)")).contains("1.234");
@@ -180,7 +180,7 @@ class ScriptLimitsTest {
                 "ARGV.left = 1",
                 "setmetatable(KEYS, {__index = {'left', 'left'}})"
             })
-    void changesOfTheArgumentsDoNotReachTheNextScript(String change) throws IOException {
+    void modifiedKeysAndArgvDoNotLeakToTheNextScript(String change) throws IOException {
         String show = "return cjson.encode({KEYS, ARGV, KEYS[2]})";
         client.call("SCRIPT", "LOAD", show);
         assertThat(eval(change)).isEqualTo("$-1\r\n");
@@ -229,7 +229,7 @@ class ScriptLimitsTest {
                 "while true do pcall(redis.call, 'nope') end",
                 "local t = {} for i = 1, 2e4 do t[i] = i end table.sort(t, function() while true do end end)"
             })
-    void othersAreServedDuringALongScriptAndCanKillIt(String script) throws IOException {
+    void otherClientsAreServedDuringALongScriptAndCanKillIt(String script) throws IOException {
         start("EVAL", script, "1", KEY);
         assertThat(other.call("SET", OTHER_KEY, "1")).isEqualTo("+OK\r\n");
         awaitReply("+OK", "SCRIPT", "KILL");
@@ -313,7 +313,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void garbageDoesNotEndAScriptThatUsesMostOfItsMemory() throws IOException {
+    void collectableGarbageDoesNotTriggerTheMemoryLimit() throws IOException {
         assertThat(eval(COLLECT
                         + "local live = {} for i = 1, 5000 do live[i] = ('x'):rep(1000) .. i end for i"
                         + " = 1, 3e5 do local garbage = {i} end return #live"))
@@ -321,7 +321,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void longListIsSorted() throws IOException {
+    void tableSortSortsALargeTable() throws IOException {
         assertThat(eval("local t = {} for i = 1, 20010 do t[i] = i * 7919 % 20011 end table.sort(t) for i = 1,"
                         + " 20010 do assert(t[i] == i) end return #t"))
                 .isEqualTo(":20010\r\n");
@@ -334,14 +334,14 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void scriptThatCannotYieldHasTheLimitOfTheLoop() throws IOException {
+    void nonYieldingScriptIsStoppedAtTheEventLoopTimeLimit() throws IOException {
         SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         assertThat(eval("return setmetatable({}, {__index = function() while true do end end}).x"))
                 .contains("scripts.loop_time_millis_max");
     }
 
     @Test
-    void scriptInATransactionHasTheLimitOfTheLoop() {
+    void scriptInATransactionIsStoppedAtTheEventLoopTimeLimit() {
         SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         // The limit can end the script before its write.
         Eventually.holds(() -> {
@@ -365,7 +365,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void longFunctionIsShownAndKilled() throws IOException {
+    void longFunctionAppearsInFunctionStatsAndCanBeKilled() throws IOException {
         client.call(
                 "FUNCTION",
                 "LOAD",
@@ -389,7 +389,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void registeredFunctionsCountForTheSizeOfTheLibrariesWhileTheyAreLoaded() throws IOException {
+    void registeredFunctionsCountTowardsTheLibrarySizeLimitDuringLoad() throws IOException {
         String library = """
             #!lua name=%1$s
             local text = ('x'):rep(65536)
@@ -410,7 +410,7 @@ class ScriptLimitsTest {
 
     /** Each pcall has a small stack of its own, which the omitted parameters and the locals together exceed. */
     @Test
-    void varargFunctionIsCalledWithoutItsManyParameters() throws IOException {
+    void varargCallWithManyOmittedParametersDoesNotOverflowTheStack() throws IOException {
         String function = "local function outer() return function(%s, ...) local %s return select('#', ...) end end"
                 .formatted(names("p", 90), names("v", 90));
         String calls = " local f = outer() for i = 1, 2000 do assert(select(2, pcall(f)) == 0) end"

@@ -29,7 +29,7 @@ class HistoryComparisonTest {
     private int lastId;
 
     @Test
-    void repliesAreThoseOfARoomInMemory(@TempDir Path folder) throws IOException {
+    void roomWithSealedHistoryRepliesLikeAnInMemoryRoom(@TempDir Path folder) throws IOException {
         try (UncachedHistoryServer server = new UncachedHistoryServer(folder)) {
             for (int room = 0; room < 2; room++) {
                 server.call("SCREATE sealed" + room + " MEMORYBYTES 1");

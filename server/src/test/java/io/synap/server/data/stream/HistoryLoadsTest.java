@@ -39,7 +39,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void groupReadOfSeveralRoomsOmitsNone() throws IOException {
+    void xreadgroupReturnsEventsOfBothSealedAndInMemoryRooms() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("XGROUP CREATE tail g 0 MKSTREAM");
         UncachedHistoryServer.append(server.connect(), "tail", 0, 2);
@@ -48,7 +48,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void longClaimTakesNothingUntilAllItsEventsAreLoaded() throws IOException {
+    void largeXclaimClaimsNothingUntilAllEventsAreLoaded() throws IOException {
         server.call("XGROUP CREATE r g $");
         UncachedHistoryServer.append(server.connect(), "r", EVENTS, EVENTS + 1);
         // The first operation has only the event in memory.
@@ -66,7 +66,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void longPollThatIsShorterThanItsLoadGetsEvents() throws IOException {
+    void longPollReturnsEventsEvenIfTheDiskLoadExceedsItsWaitTime() throws IOException {
         server.call("XGROUP CREATE r g 0");
         CompletableFuture<JsonNode> poll;
         try (var stall = server.stall()) {
@@ -79,7 +79,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void waitingReadersGetEventsThatArriveSealed() throws IOException {
+    void blockedXreadReceivesSealedEventsOfARenamedRoom() throws IOException {
         RespClient reader = server.send("XREAD COUNT 3 BLOCK 0 STREAMS none next 0 0");
         Eventually.until(() -> server.node().waiters().count(TestCluster.shardOf("next")) > 0);
         server.call("RENAME r next");
@@ -87,7 +87,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void roomThatIsReplacedDuringALoadGivesNoEventsOfTheOtherOne() throws Exception {
+    void roomReplacedDuringALoadDoesNotMixOldAndNewEvents() throws Exception {
         UncachedHistoryServer.append(server.connect(), "r", EVENTS, 2 * EVENTS);
         UncachedHistoryServer.awaitSealed(server.node());
         server.call("XADD other 5-0 data other");
@@ -108,7 +108,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void readThatIsRepeatedSeesTheRoomOfThatMoment() throws IOException {
+    void readRetriedAfterALoadSeesTheCurrentRoom() throws IOException {
         server.call("XADD other 5-0 data other");
         RespClient range;
         try (var stall = server.stall()) {
@@ -120,7 +120,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void trimDuringALoadIsAGap() throws Exception {
+    void trimDuringALoadIsReportedToSubscribersAsAGap() throws Exception {
         JsonWebSocketClient subscriber = server.socket();
         try (var stall = server.stall()) {
             subscriber.ask("stream.subscribe", "{'room':'r','from':'first'}");
@@ -190,7 +190,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void damagedFileIsAnErrorThatNamesIt() throws Exception {
+    void corruptHistoryFileFailsReadsWithTheFileName() throws Exception {
         for (Path file : server.files()) {
             byte[] content = Files.readAllBytes(file);
             for (int at = content.length / 8; at < content.length / 8 * 7; at += 100) {
@@ -202,7 +202,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void missingFileIsAnErrorThatNamesIt() throws Exception {
+    void missingHistoryFileFailsReadsWithTheFileName() throws Exception {
         for (Path file : server.files()) {
             Files.delete(file);
         }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sealed events in transactions, in commands on whole rooms, and beside other clients. */
+/** Tests reads of sealed events in transactions, in commands on whole rooms, and with concurrent clients. */
 class HistoryReadsTest extends SealedRoomFixture {
     private static List<?> exec(String... commands) throws IOException {
         return list(queued(commands).call("EXEC"));
@@ -41,7 +41,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionIsRepeatedUntilItsFirstChange() throws IOException {
+    void transactionReadingSealedEventsIsRetriedWithoutDuplicateWrites() throws IOException {
         assertThat(exec("XRANGE r - + COUNT 1", "XRANGE r - +", "INCR n"))
                 .isEqualTo(List.of(entries(0, 1), entries(0, EVENTS), 1L));
         server.call("COPY r r DB 1");
@@ -68,7 +68,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void readThatNoDryRunForeseesFailsWithoutWaitingAndStopsLaterWrites() throws IOException {
+    void sealedReadMissedByTheDryRunFailsFastAndRejectsLaterWrites() throws IOException {
         try (var _ = server.stall()) {
             assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s").subList(1, 3))
                     .allMatch(reply -> error(reply).contains("cannot wait"));
@@ -145,7 +145,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void scriptThatCannotBeSuspendedGetsItsEvents() throws IOException {
+    void nonSuspendableScriptCanReadSealedEvents() throws IOException {
         String script = "redis.call('INCR','n');return(redis.call('XRANGE','r','-','+'))";
         assertThat(exec("EVAL " + script + " 0").getFirst()).isEqualTo(entries(0, EVENTS));
         for (String around : List.of(
@@ -157,7 +157,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void scriptThatCatchesAFailedReadCanOnlyPutBack() throws IOException {
+    void scriptCatchingAFailedReadMayPushElementsBackButNotTrim() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("RPUSH jobs job");
         try (var _ = server.stall()) {
@@ -232,7 +232,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void diskThatHangsHoldsUpOnlyTheFirstScript(@TempDir Path folder) throws IOException {
+    void scriptsFailFastAfterTheFirstTimeoutOnAHungDisk(@TempDir Path folder) throws IOException {
         // A script cannot be suspended within a metamethod.
         String script = "redis.call('INCR', 'n') return setmetatable({}, {__index = function()"
                 + " return redis.pcall('XRANGE', 'r', '1', '1') end}).events";
@@ -264,7 +264,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void sealingIsNoChangeForClients() throws Exception {
+    void sealingTriggersNoWatchNotificationOrChangeFeedEntry() throws Exception {
         UncachedHistoryServer.append(server.connect(), "late", 0, 600);
 
         // First, because a change of the configuration replaces the reserve that delays the seal.
@@ -316,7 +316,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void grantOnOneRoomGivesItsHistoryAndNoOther(@TempDir Path folder) throws IOException {
+    void roomGrantAllowsReadingOnlyTheHistoryOfThatRoom(@TempDir Path folder) throws IOException {
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("mine", EVENTS);
             own.fill("theirs", EVENTS);
@@ -358,7 +358,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void modelReadsSealedEvents() {
+    void mcpToolReadsSealedEvents() {
         JsonNode reply = McpClient.at(server.server.httpPort())
                 .ask(
                         "tools/call",

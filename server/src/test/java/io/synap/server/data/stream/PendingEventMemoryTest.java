@@ -104,7 +104,7 @@ final class PendingEventMemoryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"read", "transaction", "claim", "http"})
-    void groupsThatDoNotAcknowledgeStopGrowing(String way) throws Exception {
+    void pendingListsStopGrowingWhenMemoryIsFull(String way) throws Exception {
         createGroups();
         exceedMemoryBy(0);
         String ids = IntStream.rangeClosed(1, EVENTS).mapToObj(i -> i + "-1").collect(Collectors.joining(" "));
@@ -135,7 +135,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void aConsumerThatAcknowledgesGetsAllEventsBesideAFailedOne() throws IOException {
+    void ackingConsumerProgressesAtFullMemoryDespiteAStalledConsumer() throws IOException {
         assertThat(read("failed COUNT 200")).hasSize(200);
         exceedMemoryBy(2 * MIB);
 
@@ -149,7 +149,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void aThrottledGroupNamesTheLimitAndRedeliversItsEvents() throws Exception {
+    void throttledGroupReportsTheMemoryLimitButAllowsRedelivery() throws Exception {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
 
@@ -181,7 +181,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void aForcedClaimThatIsThrottledMidwayReturnsWhatItHasClaimed() throws IOException {
+    void forcedXclaimThrottledMidwayReturnsTheClaimedIds() throws IOException {
         List<String> pending = read("c COUNT 64");
         exceedMemoryBy(2 * MIB);
         String ids = IntStream.rangeClosed(1, 100).mapToObj(i -> i + "-1").collect(Collectors.joining(" "));
@@ -190,7 +190,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void deadLettersCountAsGrowth() throws Exception {
+    void deadLettersCountTowardsThePendingAllowance() throws Exception {
         exceedMemoryBy(2 * MIB);
         read("c COUNT 1");
         http("POST /streams/room/groups/g/reject {\"receipts\":[\"0\"]}");
@@ -199,7 +199,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void eachPeriodOfPressureStartsFromThePresentEntries() throws IOException {
+    void pendingAllowanceResetsForEachMemoryPressurePeriod() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
         exceedMemoryBy(0);

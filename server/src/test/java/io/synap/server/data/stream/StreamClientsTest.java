@@ -24,7 +24,7 @@ import redis.clients.jedis.params.XReadGroupParams;
 import redis.clients.jedis.params.XReadParams;
 import redis.clients.jedis.resps.StreamEntry;
 
-/** Streams as clients use them: two libraries, and connections that wait. */
+/** Tests streams with Jedis, Lettuce and blocking reads. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class StreamClientsTest {
     private static void awaitBlocked(RawRespConnection observer, int clients) throws IOException {
@@ -35,7 +35,7 @@ class StreamClientsTest {
     }
 
     @Test
-    void readsThatWaitAreAnsweredByTheNextEvent() throws IOException {
+    void nextEventWakesAllBlockedXreadClients() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection reader = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port());
@@ -52,7 +52,7 @@ class StreamClientsTest {
     }
 
     @Test
-    void consumersThatWaitGetEachEventOnce() throws IOException {
+    void blockedGroupConsumersReceiveEachEventOnce() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection one = new RawRespConnection(server.port());
                 RawRespConnection two = new RawRespConnection(server.port());
@@ -72,7 +72,7 @@ class StreamClientsTest {
     }
 
     @Test
-    void longAnswersComeWhole() throws IOException {
+    void largeStreamRepliesAreComplete() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             String large = "y".repeat(100_000);
@@ -93,7 +93,7 @@ class StreamClientsTest {
     }
 
     @Test
-    void limitsAreSaid() throws IOException {
+    void oversizedXaddIsRejectedWithASizeError() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("XADD", "s", "*", "f", "x".repeat(1_100_000)))
@@ -103,7 +103,7 @@ class StreamClientsTest {
     }
 
     @Test
-    void jedisReadsWhatItWrote() {
+    void streamEntriesRoundTripWithJedis() {
         try (RespTestServer server = RespTestServer.start();
                 Jedis jedis = new Jedis("127.0.0.1", server.port(), 60_000)) {
             StreamEntryID first = jedis.xadd("s", XAddParams.xAddParams().id("1-1"), Map.of("a", "1"));
@@ -149,7 +149,7 @@ class StreamClientsTest {
 
     @Test
     @SuppressWarnings("unchecked") // Varargs of a generic type.
-    void lettuceReadsWhatItWrote() {
+    void streamEntriesRoundTripWithLettuce() {
         try (RespTestServer server = RespTestServer.start();
                 RedisClient client = RedisClient.create(RedisURI.create("127.0.0.1", server.port()));
                 StatefulRedisConnection<String, String> connection = client.connect()) {

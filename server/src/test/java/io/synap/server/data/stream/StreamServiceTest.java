@@ -92,7 +92,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void aBatchGetsItsOffsetsAndIds() {
+    void batchAppendAssignsOffsetsAndIds() {
         begin("r").beginEvent();
         field("data", "one");
         streams.beginEvent(EventId.Kind.EXPLICIT, 7_000, 3);
@@ -114,7 +114,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void trimmingComesWithAnAppendOrAlone() {
+    void roomIsTrimmedOnAppendAndByExplicitTrim() {
         for (int i = 0; i < 5; i++) {
             begin("r").withTrim(new Trim(Trim.By.LENGTH, false, 3, 0, 0)).beginEvent();
             field("data", "v");
@@ -150,7 +150,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void whatIsTooLargeOrEmptyIsRefusedAtOnce() {
+    void appendIsRejectedIfOversizedEmptyOrOutOfMemory() {
         begin("r").beginEvent();
         assertThatThrownBy(() -> field("data", "x".repeat(EVENT_BYTES_MAX + 1)))
                 .isInstanceOfSatisfying(
@@ -169,7 +169,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void aRoomWithTooLongANameIsNotMade() {
+    void roomNameOver512BytesIsRejected() {
         begin("r".repeat(512)).beginEvent();
         field("data", "x");
         assertThat(streams.append(ShardAccessor.noSink()).applied()).isTrue();
@@ -183,7 +183,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void groupsAreBoundedOverAllRooms() {
+    void groupLimitAppliesAcrossAllRooms() {
         create("a", "one");
         create("b", "two");
         assertRefused(ErrorCode.LIMIT_REACHED, () -> create("c", "three"));
@@ -194,7 +194,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void groupsGoOnWhenMemoryIsFull() {
+    void groupReadAndAckSucceedWhenMemoryIsFull() {
         begin("r").beginEvent();
         field("data", "x");
         streams.append(ShardAccessor.noSink());
@@ -226,7 +226,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void anInvalidArgumentIsNamed() {
+    void validationErrorNamesTheInvalidArgument() {
         assertThatThrownBy(() -> streams.configure(text("r"), Mode.CREATE, new Settings(-1L, null, null, null)))
                 .hasMessage("the maximum of events must be at least 0, not -1");
         assertThatThrownBy(() -> streams.remove(text("r"), List.of()))

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rooms as keys in a whole server: beside named commands, with rights, and after a restart. */
+/** Tests rooms as keys on a full server: with named commands, with permissions, and after a restart. */
 class UnifiedKeyspaceTest {
     @TempDir
     static Path folder;
@@ -86,7 +86,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aRandomHistoryIsTheSameAfterARestartFromASnapshotAndTheLog() throws Exception {
+    void stateAfterRandomCommandsIsRecoveredFromSnapshotAndWal() throws Exception {
         long seed = TestSeed.get();
         KeyCommandGenerator commands = new KeyCommandGenerator(new SplittableRandom(seed));
         for (int i = 0; i < 2000; i++) {
@@ -99,7 +99,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void changesAreCountedFromTheLastSnapshot(@TempDir Path own) throws IOException {
+    void infoCountsChangesSinceTheLastSave(@TempDir Path own) throws IOException {
         try (TestServer first = TestServer.restarting(own, "persistence.segment_bytes=4mb")) {
             first.redis("SET", "saved", "1");
             first.redis("SAVE");
@@ -130,7 +130,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void keyCommandsLeaveTheRoomsOfTopicsAndOfTheServerAlone() throws Exception {
+    void keyCommandsDoNotAffectTopicPartitionsOrInternalRooms() throws Exception {
         http("POST /topics/trades {\"num_partitions\":2}");
         call("XADD trades/1 1-1 f v");
         call("XADD {logs}:other 1-1 f v");
@@ -152,7 +152,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void anExclusiveGroupEndsWithItsRoom() throws Exception {
+    void deletingARoomDeletesItsExclusiveGroup() throws Exception {
         for (String removal : List.of("DEL read", "SET read v", "FLUSHDB", "PEXPIRE read 1")) {
             call("DEL read");
             call("XADD read 1-1 f v");
@@ -184,7 +184,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aRefusedClaimStopsTheRemovalOfThePendingEvents() throws Exception {
+    void rejectedXautoclaimPreventsDelconsumerInTheSameTransaction() throws Exception {
         call("XADD claimed 1-1 f v");
         call("XGROUP CREATE claimed g 0");
         call("XREADGROUP GROUP g old STREAMS claimed >");
@@ -242,7 +242,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aFullGroupNamesItsLimitAndContinuesAfterItsPendingEventIsTrimmed() throws Exception {
+    void groupAtPendingMaxReportsTheLimitAndRecoversAfterTrimAndLeaseExpiry() throws Exception {
         call("XADD full 1-1 f v");
         call("XADD full 2-1 f v");
         http("PUT /streams/full/groups/g"
@@ -304,7 +304,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aCopyKeepsLargeEventsCausesAndDeadLetters() throws Exception {
+    void roomCopyKeepsLargeEventsCorrelationIdsAndDeadLetters() throws Exception {
         for (int i = 1; i <= 600; i++) {
             call("XADD source " + i + "-1 correlation_id c data " + "x".repeat(i == 7 ? 100_000 : 1));
         }
@@ -356,7 +356,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void keysWithAPastDeadlineAreNotCounted() throws Exception {
+    void keysSetWithAPastExpiryAreNotCounted() throws Exception {
         call("SET stays v EX 100000");
         // The expiry thread cannot remove keys within a transaction.
         for (String each : List.of(
@@ -381,7 +381,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aZeroFollowsABitmapIfTheRangeHasNoEnd() throws Exception {
+    void bitposZeroWithoutAnEndReturnsTheFirstBitPastAnAllOnesBitmap() throws Exception {
         call("BITFIELD full SET u16 0 65535");
         for (String range : List.of("", "&start=0", "&start=1&unit=byte")) {
             assertThat(http("GET /bitmap/full/bitpos?value=0" + range).toString())

@@ -14,7 +14,7 @@ final class LargeRoomStatsTest {
     private static final long EVENTS = 5_000_000_000L;
 
     @Test
-    void allEventsAreCounted() {
+    void eventCountsAbove32BitsDoNotOverflow() {
         JsonResultEncoder out = new JsonResultEncoder(256);
         new RoomStatsSnapshot(
                         new RoomIdentity("r", 1),

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** What a scrape shows of topics and groups. */
+/** Tests the exported topic and consumer group metrics. */
 class TopicMetricsTest {
     private static final TopicGaugeSource FIGURES = new TopicGaugeSource() {
         @Override
@@ -29,7 +29,7 @@ class TopicMetricsTest {
     };
 
     @Test
-    void groupsAndPartitionsHaveTheirMetrics() {
+    void gaugesAreExportedPerGroupAndPartition() {
         assertThat(scrape(100))
                 .contains("synap_consumer_group_members{group=\"a\",topic=\"orders\"} 2.0")
                 .contains("synap_consumer_group_lag{group=\"c\",kind=\"exclusive\",room=\"log\",topic=\"log\"} 1.0")
@@ -42,7 +42,7 @@ class TopicMetricsTest {
     }
 
     @Test
-    void whatIsBeyondTheLimitIsSummed() {
+    void seriesBeyondTheCardinalityLimitAreSummedAsOther() {
         List<String> lines = scrape(1);
         assertThat(lines)
                 .contains(

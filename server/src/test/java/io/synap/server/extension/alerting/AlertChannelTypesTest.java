@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The channel types with a template, to a receiver of the test. */
+/** Tests the templated channel types against a mock HTTP receiver. */
 class AlertChannelTypesTest {
     private static final String KEY = "0123456789abcdef0123456789abcdef";
     private static final String MARKUP = "<!channel> @everyone ``` [pay](http://x.invalid) ";
@@ -36,7 +36,7 @@ class AlertChannelTypesTest {
     private final MockHttpServer receiver = new MockHttpServer(this::receive);
     private final String url = receiver.url();
 
-    /** By the index of the call. */
+    /** The mock's replies, keyed by call index. */
     private final Map<Integer, Reply> replies = new ConcurrentHashMap<>();
 
     @AfterEach
@@ -114,7 +114,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void teamsGetsACardWithoutMarkdownAgainAfterAnErrorWithStatus200() {
+    void teamsCardHasNoMarkdownAndIsRetriedAfterAnErrorWithStatus200() {
         replies.put(0, new Reply(200, "", "Microsoft Teams endpoint returned HTTP error 429"));
         JsonNode message = messageOfManyAlerts("teams");
 
@@ -149,7 +149,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void alertmanagerGetsAFiringAlertAgainUntilItEnds() {
+    void firingAlertIsResentToAlertmanagerUntilResolved() {
         channel("alertmanager", "/prefix/", "");
         fire(1);
         drained();
@@ -171,7 +171,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void refusalHasTheReasonOfTheReceiverAndNoSecret() {
+    void deliveryErrorIncludesTheReceiverReasonWithSecretsRedacted() {
         channel("slack", "/T0KEN", ",'headers':{'X-Key':'s3cret'}");
         project.put("/channels/c", "{'headers':{'x-key':'***'}}").ok();
         replies.put(0, new Reply(400, "", "invalid_blocks\n at /T0KEN with s3cret"));

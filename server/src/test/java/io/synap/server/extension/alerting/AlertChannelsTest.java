@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Webhooks to a receiver of the test, their queues, and what is refused. */
+/** Tests webhook channels against a mock HTTP receiver, their queues, and channel validation. */
 class AlertChannelsTest {
     private record Call(String path, Headers headers, String body) {}
 
@@ -41,7 +41,7 @@ class AlertChannelsTest {
     private final List<Call> calls = new CopyOnWriteArrayList<>();
     private final MockHttpServer receiver = new MockHttpServer(this::receive);
 
-    /** 0 for no answer. */
+    /** The receiver's HTTP status, or 0 to never respond. */
     private volatile int status = 204;
 
     @AfterEach
@@ -104,7 +104,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void pathThatStartsWithTwoSlashesIsHidden() {
+    void webhookPathStartingWithTwoSlashesIsRedacted() {
         JsonNode channel = project.post("/channels", "{'id':'c','type':'webhook','url':'http://127.0.0.1:1//token'}")
                 .ok();
 
@@ -199,7 +199,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void whatTheSettingsDoNotAllowIsRefused() {
+    void invalidOrDisallowedChannelTargetsAreRejected() {
         Map.of(
                         "'type':'webhook','url':'https://hooks.invalid/'", "logs.webhook_hosts does not have",
                         "'type':'webhook','url':'file:///hook'", "url must be",
@@ -217,7 +217,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void channelOfARuleStaysUntilItsProjectIsRemoved() {
+    void channelUsedByARuleIsDeletedOnlyWithItsProject() {
         AlertFixture other = new AlertFixture();
         other.rule("'type':'absence','window_ms':1000");
         other.pass(10);

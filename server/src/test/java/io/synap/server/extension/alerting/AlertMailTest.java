@@ -33,7 +33,7 @@ class AlertMailTest {
     @TempDir
     Path folder;
 
-    /** Empty while Mailpit does not answer with a success. */
+    /** Returns the response body, or an empty string unless Mailpit responds with status 200. */
     private static String read(TestHttpClient http, String url) {
         return http.sendAsync(TestRequest.to(url))
                 .handle((answer, refused) -> answer == null || answer.statusCode() != 200 ? "" : answer.body())
@@ -49,7 +49,7 @@ class AlertMailTest {
         "--smtp-require-tls, tls, 127.0.0.2, right, subject alternative",
         "--smtp-auth-allow-insecure, starttls, , right, STARTTLS"
     })
-    void mailNeedsTheCertificateAndThePassword(
+    void smtpDeliveryRequiresAValidCertificateAndPassword(
             String mode, String tls, @Nullable String certified, String password, String error) throws Exception {
         Path mailpit = ShipperProgramsTest.program("mailpit");
         TestCertificateAuthority authority = new TestCertificateAuthority(folder);
@@ -104,7 +104,7 @@ class AlertMailTest {
     }
 
     @Test
-    void unknownRecipientIsReportedAndADeferredOneIsRetriedAlone() {
+    void unknownRecipientIsReportedAndOnlyDeferredRecipientsAreRetried() {
         List<String> accepted = new CopyOnWriteArrayList<>();
         AtomicBoolean defers = new AtomicBoolean(true);
         Vertx vertx = Vertx.vertx();

@@ -58,7 +58,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void conditionMustHoldForItsTime() {
+    void alertStaysPendingUntilTheConditionHoldsForTheConfiguredDuration() {
         project.rule(ERRORS + ",'for_ms':30000");
         project.send(error("a"));
         project.pass(10);
@@ -74,7 +74,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void cooldownHoldsBackAShortFiringAndDelaysALongOne() {
+    void cooldownSuppressesShortAlertsAndDelaysLongAlerts() {
         project.rule(ERRORS + ",'cooldown_ms':100000");
         for (int i = 0; i < 2; i++) {
             project.send(error("a"));
@@ -92,7 +92,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void silenceHoldsBackItsAlertsUntilItEndsAndNeverAnEnd() {
+    void silenceSuppressesFiringButNotResolvedNotifications() {
         project.rule("'type':'rate','threshold':0,'window_ms':60000,'group_by':['host']");
         project.post("/silences", "{'matchers':{'rule':'r','host':'a'},'duration_ms':30000}")
                 .ok();
@@ -109,7 +109,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void onlyAnUnseenPatternOfTheLevelFires() {
+    void patternRuleFiresOnlyForNewPatternsAtOrAboveItsLevel() {
         project.send("level=error msg=\"order 1 has failed\"");
         project.rule("'type':'pattern','level':'error'");
         project.send(
@@ -121,7 +121,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void patternIsFollowedWhenItIsMerged() {
+    void patternRuleMatchesTheMergedPatternAfterAMerge() {
         project.send("the cache is cold", "no route to the bank today");
         String patterns = "/api/v1/projects/" + project.id + "/patterns";
         List<String> ids = SERVER.get(patterns + "?order_by=template").ok().findValuesAsText("id");
@@ -139,7 +139,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void absenceFiresForTheGroupThatIsSilent() {
+    void absenceRuleFiresOnlyForTheGroupWithoutLogs() {
         project.rule("'type':'absence','window_ms':25000,'group_by':['host']");
         project.send(error("a"), error("b"));
         project.pass(20);
@@ -170,7 +170,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void rulesWaitForTheWorkerAndThenFindWhatHasPassed() {
+    void rulesWaitForALaggingIngestWorkerAndThenEvaluateMissedWindows() {
         project.rule("'type':'absence','window_ms':30000");
         project.post("/rules", "{'id':'burst','channels':['room']," + ERRORS + "}")
                 .ok();
@@ -196,7 +196,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void ruleThatCannotBeEvaluatedSaysSo() {
+    void ruleReportsAnErrorWhileIngestionIsBehind() {
         project.rule("'type':'anomaly'");
         AlertFixture.runtime().stop();
         try {
@@ -215,7 +215,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void rateAndCooldownGoOnAfterTheClockWasSetBack() {
+    void rateRuleAndCooldownWorkAfterABackwardClockStep() {
         CLOCK.advance(Duration.ofHours(1));
         project.rule(ERRORS + ",'cooldown_ms':30000");
         project.send(error("a"));
@@ -254,7 +254,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void lateLineCountsWhenItArrives() {
+    void lineWithAnOldTimestampCountsAtItsArrivalTime() {
         project.rule(ERRORS);
         project.send("2029-12-30 10:00:00 ERROR the payment has failed");
         project.pass(10);
@@ -297,7 +297,7 @@ class AlertRulesTest {
         assertThat(project.told()).containsExactly("firing status web", "resolved status web");
     }
 
-    /** Those of the last seconds. */
+    /** Returns request log lines for the last {@code seconds} seconds. */
     private static String[] requests(int seconds, int status) {
         return IntStream.iterate(seconds, ago -> ago > 0, ago -> ago - 3)
                 .mapToObj(ago -> "time=" + CLOCK.instant().minusSeconds(ago)
@@ -320,7 +320,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void disablingAndDeletingResolveAndALineBetweenIsNotCounted() {
+    void disablingOrDeletingARuleResolvesAlertsAndSkipsLinesWhileDisabled() {
         project.rule(ERRORS + ",'cooldown_ms':0");
         project.send(error("a"));
         project.pass(10);
@@ -341,7 +341,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void nextLeaderSendsWhatWasDecidedAndNothingTwice() {
+    void newLeaderSendsTheOutboxNotificationWithoutDuplicates() {
         project.rule("'type':'rate','threshold':1,'window_ms':600000");
         project.send(error("a"));
         project.pass(60);
@@ -377,7 +377,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void stormOfGroupsIsOneNotificationThatSaysWhatItLeavesOut() {
+    void alertStormSendsOneNotificationWithAnOmittedCount() {
         project.rule(ERRORS + ",'group_by':['host']");
         project.send(IntStream.range(0, 10_000)
                 .mapToObj(i -> error("é".repeat(60) + i))

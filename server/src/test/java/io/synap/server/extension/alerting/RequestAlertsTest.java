@@ -92,7 +92,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void aGroupThatFallsSilentFiresUntilItReturns() {
+    void lowCountRuleFiresForAnIdleEndpointUntilTrafficResumes() {
         project.rule("'type':'requests','metric':'count','operator':'lt','threshold':1,'window_ms':60000,"
                 + "'group_by':['endpoint']");
         traffic.send(1, "/a", 200, 1);
@@ -107,7 +107,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void minutesThatAreNoLongerKeptAreNoLackOfRequests() {
+    void expiredMinuteWindowsAreNotTreatedAsZeroTraffic() {
         traffic.at(40 * ApiTrafficFixture.MINUTE);
         traffic.send(1, "/a", 200, 1);
         traffic.at(3 * ApiTrafficFixture.DAY + 30 * ApiTrafficFixture.MINUTE);
@@ -119,7 +119,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void wrongRulesAreRefused() {
+    void invalidRulesAreRejected() {
         Map.of(
                         "", "metric is missing",
                         ",'metric':'p42'", "metric must be one of",
@@ -136,7 +136,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void aRuleThatWasStoredWithoutAMetricGoesOnCounting() {
+    void legacyRuleWithoutAMetricFieldKeepsItsCountAfterAnUpdate() {
         project.rule("'type':'rate','threshold':1");
         ProjectMetadataStore.Kind<ObjectNode> kind = new ProjectMetadataStore.Kind<>("rule", ObjectNode.class);
         ProjectMetadataStore raw = new ProjectMetadataStore(SERVER.client());

@@ -36,7 +36,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** Jobs with workers that know only queues, and with webhooks to a receiver of the test. */
+/** Tests jobs with workers that use only queue commands, and with webhooks to a mock receiver. */
 class JobsTest {
     private static final LogServerFixture SERVER = LogServerFixture.start(
             "jobs.webhook_hosts=[127.0.0.1, hooks.invalid]", "jobs.waiting_max=4", "jobs.history_max=3");
@@ -58,7 +58,7 @@ class JobsTest {
     }
 
     @Test
-    void historyFollowsAWorkerThatOnlyNacksAndAcks() {
+    void runHistoryTracksAWorkerThatOnlyNacksAndAcks() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String id = SERVER.post(
                         "/api/v1/jobs/" + jobs.type + "/run", "{\"payload\":{\"to\":\"\"}}", "x-request-id", jobs.type)
@@ -82,7 +82,7 @@ class JobsTest {
     }
 
     @Test
-    void attemptsThatNoLookHasSeenAreCounted() {
+    void attemptsMadeWhileTheJobServiceIsStoppedAreCounted() {
         JobService service = SERVER.extensions().runtime().get(JobService.class);
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
@@ -101,7 +101,7 @@ class JobsTest {
     }
 
     @Test
-    void aLeaseThatEndsIsAnAttemptAndARedriveContinuesTheRun() {
+    void expiredLeaseCountsAsAnAttemptAndRedriveContinuesTheRun() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = SERVER.post("/api/v1/jobs/" + jobs.type + "/run", "", "x-request-id", jobs.type)
                 .ok()
@@ -122,7 +122,7 @@ class JobsTest {
     }
 
     @Test
-    void aRedriveThatNoLookHasSeenEndsItsOwnRunOnly() {
+    void redriveBetweenPollsUpdatesOnlyItsOwnRun() {
         JobService service = SERVER.extensions().runtime().get(JobService.class);
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"), jobs.run("{}"));
@@ -150,7 +150,7 @@ class JobsTest {
     }
 
     @Test
-    void aWorkerReportsOnAMessageThatAClientHasPublished() {
+    void progressReportCreatesARunForADirectlyPublishedMessage() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         jobs.queues.publish(jobs.name, "plain", PublishOptions.none().header("correlation_id", jobs.type));
         Delivery<String> delivery = jobs.receive();
@@ -171,7 +171,7 @@ class JobsTest {
     }
 
     @Test
-    void reportDoesNotShortenALease() {
+    void progressReportDoesNotShortenALease() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'timeout_ms':100");
         jobs.run("{}");
         ReceiveOptions forAnHour = ReceiveOptions.none().lease(Duration.ofHours(1));
@@ -207,7 +207,7 @@ class JobsTest {
     }
 
     @Test
-    void aWebhookIsSignedRetriedAndCalledOnlyForJobsOfTheServer() throws IOException, GeneralSecurityException {
+    void webhookIsSignedRetriedAndCalledOnlyForServerCreatedJobs() throws IOException, GeneralSecurityException {
         List<List<String>> calls = new CopyOnWriteArrayList<>();
         MockHttpServer receiver = new MockHttpServer(exchange -> {
             Headers headers = exchange.getRequestHeaders();
@@ -250,7 +250,7 @@ class JobsTest {
     }
 
     @Test
-    void aWebhookWhoseAddressIsRefusedIsADeadLetterAtOnce() {
+    void webhookJobWithADisallowedAddressIsDeadLetteredImmediately() {
         AtomicReference<String> address = new AtomicReference<>("127.0.0.2");
         List<Object> connected = new CopyOnWriteArrayList<>();
         // A resolver and a client that open no socket.
@@ -297,7 +297,7 @@ class JobsTest {
     }
 
     @Test
-    void wrongRequestsAreRefusedWithTheReason() {
+    void invalidRequestsAreRejectedWithTheReason() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String schedule = "/schedules|{'id':'s','type':'" + jobs.type + "',";
         for (String line : List.of(
@@ -323,7 +323,7 @@ class JobsTest {
     }
 
     @Test
-    void jobThatItsQueueRefusesIsAnErrorAndCanBeRepeated() {
+    void jobRejectedByAFullQueueCanBeRetriedWithTheSameKey() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String first = jobs.run("{}");
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
@@ -335,7 +335,7 @@ class JobsTest {
     }
 
     @Test
-    void aRunWithTheKeyOfADeadJobShowsThatJob() {
+    void runWithTheIdempotencyKeyOfADeadJobReturnsThatJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = jobs.run("{'key':'once'}");
         jobs.receive();

@@ -67,7 +67,7 @@ class SchedulesTest {
                 .ok();
     }
 
-    /** As an outage, or a clock that is set. */
+    /** Advances the clock in one step, like an outage or a wall clock step. */
     private static void jump(Duration time) {
         service().stop();
         CLOCK.advance(time);
@@ -98,7 +98,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aTickThatItsQueueRefusesIsInTheHistory() {
+    void tickRejectedByItsQueueIsRecordedAsCancelled() {
         create("'cron':'* * * * * *'");
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
         pass(Duration.ofSeconds(1));
@@ -106,7 +106,7 @@ class SchedulesTest {
     }
 
     @Test
-    void neitherAClockThatIsSetBackNorAPauseRepeatsOrAddsTicks() {
+    void backwardClockStepAndPauseCauseNoDuplicateOrExtraTicks() {
         create("'cron':'* * * * * *'");
         pass(Duration.ofSeconds(2));
         pass(Duration.ofMinutes(-10));
@@ -120,7 +120,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aFormerLeaderCannotPublishWhatItHasReadBefore() {
+    void formerLeaderCannotPublishADuplicateTickFromAStaleRead() {
         create("'cron':'* * * * * *'");
         service().stop();
         CLOCK.advance(Duration.ofSeconds(1));
@@ -166,7 +166,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aTickHasThePayloadAsItWasGiven() {
+    void scheduledJobPayloadIsPreservedVerbatim() {
         String payload = "[12345678901234567890.123456789,1E+999,1.10,\"\\uD800\"]";
         create("'cron':'* * * * * *','payload':" + payload);
         pass(Duration.ofSeconds(1));
@@ -174,7 +174,7 @@ class SchedulesTest {
     }
 
     @Test
-    void ticksWaitForAFullQueue() {
+    void ticksAreDeferredWhileTheQueueIsFull() {
         create("'cron':'* * * * * *','missed':'all'");
         jump(Duration.ofSeconds(72));
         Eventually.untilAskingRarely(
@@ -213,7 +213,7 @@ class SchedulesTest {
     }
 
     @Test
-    void cleanupRemovesWhatWasDeletedOnlyIfToldToAndAfterItsRetention() {
+    void cleanupPurgesSoftDeletedDataOnlyOnRequestAndAfterRetention() {
         Map<String, Long> days = Map.of("week", 7L, "year", 365L, "ever", 0L);
         days.forEach((name, retention) -> Stream.of("live-" + name, "gone-" + name)
                 .forEach(id -> {
@@ -261,7 +261,7 @@ class SchedulesTest {
 
     @Test
     @Tag("ci")
-    void theHealthCheckFailsWithTheReasonAndStoresNothingBeforeItIsUsed() {
+    void healthCheckReportsFailingSourcesAndStoresNothingOnAnUnusedServer() {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The breaker, the cache, timeouts and addresses, with a clock, a resolver and a client of the test, which open no socket. */
+/**
+ * Tests the circuit breaker, cache, timeouts and address checks with a fake clock, resolver and HTTP client that open
+ * no socket.
+ */
 @Timeout(120)
 class AiGuardsTest {
     private static final String PROVIDER =
@@ -132,7 +135,7 @@ class AiGuardsTest {
         return ask(project, question, () -> false);
     }
 
-    /** Returns when the call waits. */
+    /** Starts a call in the background and returns once it is waiting. */
     private FutureTask<AiGateway.Answer> begin(String question, BooleanSupplier isGone) {
         FutureTask<AiGateway.Answer> call = new FutureTask<>(() -> ask(project, question, isGone));
         Thread thread = Thread.ofPlatform().start(call);
@@ -207,7 +210,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void providerWithoutTokensForTheDayIsNotAskedUntilMidnight() throws IOException {
+    void providerAtItsDailyTokenLimitIsNotCalledUntilMidnight() throws IOException {
         limitDailyTokens(2 * 27);
         network.answer = _ -> CompletableFuture.failedFuture(new IOException("refused"));
         fails("cannot be reached");
@@ -229,7 +232,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void runningAndCancelledCallsCountWithAllThatTheyMayUse() {
+    void runningAndCancelledCallsAreChargedTheirMaximumTokens() {
         limitDailyTokens(100);
         network.answer = _ -> new CompletableFuture<>();
         AtomicBoolean isGone = new AtomicBoolean();
@@ -256,7 +259,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void wrongRequestsLeaveTheBreakerClosed() {
+    void clientErrorsLeaveTheBreakerClosedBut429OpensIt() {
         ai = with("logs.ai.breaker_failures=1");
         for (int status : List.of(400, 403, 404, 413)) {
             network.answer = reply(status, "", "");
@@ -269,7 +272,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void modelThatOneProjectHasChosenOpensOnlyItsOwnBreaker() throws IOException {
+    void projectSpecificModelHasItsOwnCircuitBreaker() throws IOException {
         ai = with(PROVIDER.replace("{ai:", "{compatible:"), "logs.ai.default_providers=[compatible]");
         FakeAiProvider.choose(server, project, "compatible");
         network.answer = reply(503, "", "");
@@ -282,7 +285,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void refusedCertificateIsNotTriedAgainAndNoCompressionIsAccepted() {
+    void certificateErrorIsNotRetriedAndRequestsDisableCompression() {
         SSLException refused = new SSLException("wrong name", new CertificateException());
         network.answer = _ -> CompletableFuture.failedFuture(refused);
         fails("certificate is not accepted (wrong name)");
@@ -291,7 +294,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void retryWaitsAsLongAsTheProviderAsks() {
+    void retryHonorsRetryAfter() {
         ai = with("logs.ai.attempts=2");
         network.answer = reply(429, "1", "");
         fails("try again in 1 s");
@@ -300,7 +303,7 @@ class AiGuardsTest {
 
     @Test
     @Tag("nightly")
-    void timeoutStartsAgainWithEachPartOfTheAnswer() {
+    void timeoutResetsOnEachResponseChunk() {
         ai = with("logs.ai.timeout_millis=500", "logs.ai.attempts=1");
         CompletableFuture<Boolean> streamed = new CompletableFuture<>();
         network.answer = receiver -> {
@@ -319,7 +322,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void providerThatHangsOrDripsIsCutOff() {
+    void providerThatHangsOrSendsOnlyKeepAlivesTimesOut() {
         ai = with("logs.ai.timeout_millis=100");
         network.answer = _ -> new CompletableFuture<>();
         fails("not started its answer within 100 ms");
@@ -338,7 +341,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void connectionGoesOnlyToAnAddressThatTheSettingsAllow() throws IOException {
+    void specialPurposeIpAddressesAreRejectedUnlessConfigured() throws IOException {
         for (String address : List.of("127.0.0.1", "169.254.7.7", "::1", "fe80::7", "100.64.0.7")) {
             network.addresses = List.of(address);
             fails("logs.ai.special_addresses must have such a special address");
@@ -354,7 +357,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void fileOfTheKeyIsReadForEachCall(@TempDir Path folder) throws IOException {
+    void apiKeyFileIsRereadForEachCall(@TempDir Path folder) throws IOException {
         Path file = folder.resolve("key");
         ai = with(PROVIDER.replace("model: m", "model: m, key_file: '" + file + "'"));
         fails("cannot read the provider's key_file");
@@ -394,7 +397,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void equalQuestionsAreAskedOnceAlsoIfTheFirstClientLeaves() throws Exception {
+    void identicalRequestsAreCoalescedEvenIfTheFirstClientDisconnects() throws Exception {
         CompletableFuture<Boolean> release = hold();
         AtomicBoolean isGone = new AtomicBoolean();
         FutureTask<AiGateway.Answer> first = begin("same", isGone::get);
@@ -409,7 +412,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void choiceOfAProviderThatWasRemovedSaysSo() {
+    void removedProviderFailsWithTheListOfAvailableProviders() {
         FakeAiProvider.choose(server, project, "compatible");
         fails("the server has no provider with this name; choose among [ai");
         assertThat(network.sent).isEmpty();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The circuit breaker and the cache of a whole server. {@link AiGuardsTest} has their rules. */
+/** Tests the circuit breaker and the cache on a full server. {@link AiGuardsTest} tests their detailed rules. */
 @Tag("ci")
 @Timeout(300)
 class AiOverHttpTest {
@@ -49,7 +49,7 @@ class AiOverHttpTest {
     }
 
     @Test
-    void eachKindOfQuestionReachesTheProviderOnce() {
+    void repeatedRequestsOfEveryKindAreServedFromTheCache() {
         AssistantFixture shop = AssistantFixture.about(LogServerFixture.shared(), AssistantTest.LOG);
         FakeAiProvider.Model model = shop.newModel("openai");
         String pattern = shop.pattern("space");

@@ -74,7 +74,7 @@ class AiProvidersTest {
         {'role':'user','parts':[{'text':'Which?'}]}],'systemInstruction':{'role':'model','parts':[{'text':'Be brief.'}]},\
         'generationConfig':{'responseMimeType':'text/plain','candidateCount':1,'maxOutputTokens':300}}
         """)
-    void requestHasTheProvidersFormAndTheAnswerComesInPieces(String type, String target, String header, String body)
+    void requestUsesTheProviderFormatAndTheResponseIsStreamed(String type, String target, String header, String body)
             throws IOException {
         CountDownLatch hasFirst = new CountDownLatch(1);
         Model model = use(type).then(call -> {
@@ -128,7 +128,7 @@ class AiProvidersTest {
         compatible | 502 | 3 | failed (502);  | <html>
         compatible | 307 | 1 | not followed   | null
         """)
-    void errorSaysWhatToDoAndIsRepeatedOnlyIfItCanPass(String type, int status, int calls, String says, String error) {
+    void providerErrorIsActionableAndRetriedOnlyIfTransient(String type, int status, int calls, String says, String error) {
         Model model = use(type);
         String body = "{\"error\":" + error.replace('\'', '"').replace(":KEY", ":" + KEY) + "}";
         for (int i = 0; i < 3; i++) {
@@ -149,7 +149,7 @@ class AiProvidersTest {
 
     @ParameterizedTest
     @FieldSource(TYPES)
-    void brokenStreamIsNoticedAndNeitherRepeatedNorCached(String type) {
+    void partlyDeliveredBrokenStreamFailsWithoutRetryOrCaching(String type) {
         Model first = FakeAiProvider.newModel();
         Model second = FakeAiProvider.newModel();
         choose(type + ":" + first.name(), "openai:" + second.name()).ok();
@@ -166,13 +166,13 @@ class AiProvidersTest {
     }
 
     @Test
-    void brokenStreamIsAskedForAgainIfNobodyHasItsText() {
+    void brokenStreamIsRetriedIfNoTextWasDelivered() {
         use("anthropic").then(call -> call.begin("Half")).answer("Whole");
         assertThat(server.post(path + "/test", "").ok().path("text").asText()).isEqualTo("Whole");
     }
 
     @Test
-    void providersAreAskedInTheirOrder() throws IOException {
+    void failoverTriesProvidersInTheConfiguredOrder() throws IOException {
         Model unknown = FakeAiProvider.newModel().fail(404, "{}");
         Model busy = FakeAiProvider.newModel().fail(429, "{}", "Retry-After: Fri, 01 Jan 2100 00:00:00 GMT");
         choose("openai:" + unknown.name(), "gemini:" + busy.name(), "anthropic", "compatible")
@@ -191,7 +191,7 @@ class AiProvidersTest {
         "200, events, more than 24576 events",
         "200, text, more than 131072 characters"
     })
-    void floodIsCutOff(int status, String kind, String says) {
+    void oversizedProviderResponseIsAborted(int status, String kind, String says) {
         String part = switch (kind) {
             case "line" -> "data: " + "x".repeat(1000);
             case "comments" -> ": x" + "x".repeat(10_000) + "\n";
@@ -208,9 +208,9 @@ class AiProvidersTest {
         Eventually.until(model.calls().getFirst().socket()::isClosed);
     }
 
-    /** Users of other programs have reported these of compatible servers and of Gemini. */
+    /** Users of other programs have reported these deviations of OpenAI-compatible servers and of Gemini. */
     @Test
-    void answersThatDifferFromTheManualsAreRead() throws IOException {
+    void nonStandardResponseStreamsAreParsed() throws IOException {
         String text = AiStreamEventSamples.text("compatible", "Yes");
         String done = AiStreamEventSamples.data("[DONE]");
         String stop = AiStreamEventSamples.chunk("{}", "'stop'");
@@ -241,7 +241,7 @@ class AiProvidersTest {
     }
 
     @Test
-    void reasoningBetweenTagsIsNoPartOfTheAnswer() throws IOException {
+    void leadingThinkBlockIsStrippedFromTheResponse() throws IOException {
         use("compatible").answer("\n<th", "ink>Is it <b>?</th", "ink>\n", "\nThe <think>", " tag");
         assertThat(ask(pieces::add).text()).isEqualTo("The <think> tag");
         assertThat(pieces).containsExactly("The <think>", " tag");
@@ -252,13 +252,13 @@ class AiProvidersTest {
     }
 
     @Test
-    void streamWithEmptyReasonsThatEndsEarlyIsIncomplete() {
+    void streamEndingWithAnEmptyFinishReasonIsIncomplete() {
         use("compatible").fail(200, AiStreamEventSamples.chunk("{'content':'Half'}", "''"));
         fails(ErrorCode.AI_FAILED, "ended before the answer");
     }
 
     @Test
-    void providerThatRefusesToCountTokensIsNotAskedAgain() throws IOException {
+    void streamOptionsAreOmittedAfterTheProviderRejectsThem() throws IOException {
         try (LogServerFixture own = LogServerFixture.start(
                 "logs.ai.providers={local: {type: compatible, url: '" + FakeAiProvider.url("compatible") + "'}}")) {
             String id = own.newProject();
@@ -276,7 +276,7 @@ class AiProvidersTest {
     }
 
     @Test
-    void answerWithoutTextSaysWhy() {
+    void responseWithoutTextFailsWithTheReason() {
         Map.of(
                         "used all tokens", AiStreamEventSamples.end("gemini", true),
                         "without text", AiStreamEventSamples.candidate("'finishReason':'SAFETY'", 0),
@@ -290,7 +290,7 @@ class AiProvidersTest {
 
     @ParameterizedTest
     @FieldSource(TYPES)
-    void answerAtTheLimitOfTokensIsMarkedAndNotCached(String type) throws IOException {
+    void responseAtTheTokenLimitIsMarkedTruncatedAndNotCached(String type) throws IOException {
         use(type)
                 .fail(
                         200,
@@ -302,7 +302,7 @@ class AiProvidersTest {
     }
 
     @Test
-    void clientThatLeavesEndsTheCall() throws IOException {
+    void clientDisconnectCancelsTheProviderCall() throws IOException {
         Model model = use("openai").then(Call::hang).then(call -> {
             call.begin("One");
             call.hang();
@@ -322,7 +322,7 @@ class AiProvidersTest {
     }
 
     @Test
-    void projectHasNoProviderUntilItChoosesOne() {
+    void aiIsUnavailableUntilTheProjectSelectsAProvider() {
         assertThat(server.ai().isAvailable(project)).isFalse();
         fails(ErrorCode.AI_NOT_CONFIGURED, "choose among openai, anthropic", "PUT " + path);
         JsonNode chosen = choose("compatible:llama3.2:3b", "openai").ok();
@@ -334,7 +334,7 @@ class AiProvidersTest {
     }
 
     @Test
-    void wrongChoiceIsRefused() {
+    void invalidProviderSelectionIsRejected() {
         assertThat(choose("http://elsewhere.example").text()).contains("no provider with this name", "openai");
         assertThat(choose("openai", "openai").text()).contains("each model once");
         Stream.of("openai:", "openai:a b", "gemini:../files", "gemini:a:countTokens")

@@ -49,7 +49,7 @@ class AnalysisApiTest {
         HTTP.shutdownNow();
     }
 
-    /** The notices, as server-sent events. */
+    /** Subscribes to analysis status events as server-sent events. */
     private static Iterator<JsonNode> notices(LogServerFixture server, String query) throws Exception {
         URI address = URI.create(server.url("/api/v1/analyses/stream?" + query));
         return HTTP.lines(TestRequest.to(address))
@@ -67,7 +67,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void aFileHasASummaryClassesBottlenecksAndATimeline() {
+    void fileAnalysisHasSummaryClassesBottlenecksAndTimeline() {
         analyses.upload("another file\n");
         JsonNode analysis = analyses.of(LOG);
 
@@ -95,7 +95,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void aRepeatedRequestGetsTheStoredResultUntilSomethingChanges() {
+    void repeatedRequestReusesTheStoredResultUntilRecordsChange() {
         analyses.upload(LOG);
         String request = "{'level':'error','from':'2026-03-01T10:05:00Z'}";
         JsonNode first = analyses.completed(request);
@@ -114,7 +114,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void theResultOfAFileIsReusedAfterOtherLinesButNotAfterAnEditOrTheRetention() {
+    void cachedFileResultIsInvalidatedByPatternEditsAndTrimsButNotOtherUploads() {
         JsonNode first = analyses.of(LOG);
         String request = "{'file':'" + first.path("file").asText() + "'}";
         analyses.of("another file\n");
@@ -131,7 +131,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void aCorrectionCountsAfterItsPatternIsMergedIntoAnother() {
+    void categoryCorrectionStillAppliesAfterAPatternMerge() {
         JsonNode patterns = analyses.of(
                         AnalysisFixture.log(3, i -> i == 0 ? "ERROR export broke" : "ERROR the cart is gone"))
                 .at("/result/patterns");
@@ -149,7 +149,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void aLargeAnalysisIsHandedToItsThread() {
+    void largeRoomAnalysisCompletesInTheBackground() {
         String room = "large-" + analyses.project();
         BlockingRooms<String> rooms = server.client().rooms().blocking();
         rooms.create(room);
@@ -163,7 +163,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void theEventsOfARoomAreLines() {
+    void roomEventsAreAnalyzedAsLogLines() {
         String room = "orders-" + analyses.project();
         server.client().rooms().blocking().create(room);
         server.client()
@@ -189,7 +189,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void aComparisonNamesWhatHasAppearedVanishedAndChanged() {
+    void comparisonReportsNewVanishedAndChangedPatterns() {
         analyses.of(AnalysisFixture.log(
                 400, i -> i < 20 ? "INFO the cache is warm" : i < 30 ? "WARN retry " + i : "INFO paid in 10 ms"));
         String later = analyses.of(AnalysisFixture.log(
@@ -212,7 +212,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void theEndReachesSubscribersAndTheRoomOfTheRequest() throws Exception {
+    void completionIsPublishedToSubscribersAndTheRequestRoom() throws Exception {
         Iterator<JsonNode> early = notices(server, "project=" + analyses.project());
         String id = analyses.post("{}", "X-Request-Id", analyses.project())
                 .ok()
@@ -233,7 +233,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void lateCancellationKeepsTheResult() {
+    void cancellingACompletedAnalysisKeepsItsResult() {
         String path = analyses.path("/analyses/" + analyses.of(LOG).path("id").asText());
 
         server.delete(path + "?cancel_only=true").ok();
@@ -243,7 +243,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void deletionIsSoftUnlessHard() {
+    void analysisIsSoftDeletedUnlessHardIsRequested() {
         String id = analyses.of(LOG).path("id").asText();
         String path = analyses.path("/analyses/" + id);
 

@@ -27,7 +27,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void minimalTellsWhatIsWrongIn50000Lines() {
+    void minimalTierReportsTheMainProblemsOf50000Lines() {
         JsonNode minimal = context(LargeProjectFixtures.many(), "minimal", null);
         JsonNode standard = context(LargeProjectFixtures.many(), "standard", null);
         System.out.printf(
@@ -47,7 +47,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void fullHasEachOfThousandsOfPatternsOnce() {
+    void fullTierPagesThousandsOfPatternsWithoutDuplicates() {
         List<JsonNode> pages = pages(cursor -> context(LargeProjectFixtures.many(), "full", cursor));
         System.out.printf(
                 "real tokens for 50,000 lines: full %d pages of at most %d%n",
@@ -75,7 +75,7 @@ class AnalysisContextTest {
 
     @Test
     @Tag("ci")
-    void everyTierHoldsItsBudgetWithWideLines() {
+    void everyTierStaysWithinItsTokenBudgetWithLongLines() {
         for (String tier : LargeProjectFixtures.BUDGETS.keySet()) {
             List<JsonNode> pages = pages(cursor -> context(LargeProjectFixtures.wide(), tier, cursor));
 
@@ -88,7 +88,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void aCursorKeepsToItsAnalysisAndItsTier() {
+    void cursorIsBoundToItsAnalysisAndTier() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         String log = AnalysisFixture.log(20, i -> "ERROR " + "disk ".repeat(i) + "failed");
         String earlier = analyses.of(log).path("id").asText();
@@ -111,7 +111,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void withoutAnAnalysisItShowsThePatternsAndSaysWhatToDo() {
+    void contextWithoutAnAnalysisListsPatternsAndSuggestsRunningAnAnalysis() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         assertThat(context(analyses.project(), "minimal", null).path("advice").asText())
                 .contains("no records");
@@ -127,7 +127,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void theStartOfASecretAtTheEndOfAnExampleDoesNotLeave() {
+    void truncatedExampleDoesNotLeakAPartialSecret() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         analyses.of("ERROR " + "x".repeat(470) + " db://app:s3cr3t-s3cr3t-s3cr3t@db refused\n");
 
@@ -137,7 +137,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void badInputIsRefused() {
+    void invalidTierAnalysisProjectOrCursorIsRejected() {
         String project = server.newProject();
 
         assertThat(get(project, "tier=huge").text()).contains("minimal, standard or full");

@@ -47,7 +47,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void theTimeBeforeARangeIsItsBaseline() {
+    void recordsBeforeTheRequestedRangeFormTheBaseline() {
         uploadOrders(START);
 
         JsonNode answer = server.post(path + "/anomalies", "{\"from\":\"2026-03-02T10:55:00Z\"}")
@@ -130,7 +130,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void aSkewIsAppliedOnRequest() {
+    void clockSkewIsCorrectedOnlyOnRequest() {
         String request = "{\"reference\":\"" + uploadTwoLogs(project) + "\"";
 
         JsonNode logged = server.post(path + "/multi-log", request + "}").ok();
@@ -149,7 +149,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void anAnswerAtItsTimeLimitIsMarked() {
+    void timedOutResponseIsMarkedPartial() {
         upload(project, "long.log", "2026-03-02 10:00:00 INFO order paid\n".repeat(10_000));
 
         for (String route : List.of("/anomalies", "/correlations", "/multi-log")) {
@@ -160,7 +160,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void anAnswerSaysThatLinesStillWait() {
+    void responseWarnsAboutUnprocessedLines() {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "logs.worker_threads=0")) {
             String own = "/api/v1/projects/" + idle.newProject();
@@ -179,7 +179,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void wrongArgumentsAreRefused() {
+    void invalidArgumentsAreRejected() {
         Map.of(
                         "/anomalies {\"from\":2,\"to\":1}", "from must be before to",
                         "/anomalies {\"kinds\":[\"odd\"]}", "new_pattern",

@@ -28,7 +28,7 @@ final class AssistantTest {
         default -> "INFO sold item " + i;
     });
 
-    /** For tests that change nothing. It has no provider. */
+    /** A shared project without an AI provider, for read-only tests. */
     private static final AssistantFixture SHOP = AssistantFixture.about(SERVER, LOG);
 
     private static String text(JsonNode answer) {
@@ -36,7 +36,7 @@ final class AssistantTest {
     }
 
     @Test
-    void rulesExplainAnAnalysisWithTheWorstProblemFirst() {
+    void ruleBasedExplanationListsTheWorstProblemFirst() {
         JsonNode answer = SHOP.explain();
 
         assertThat(text(answer))
@@ -74,7 +74,7 @@ final class AssistantTest {
     }
 
     @Test
-    void chatWithoutAModelPicksWhatFitsTheQuestion() {
+    void ruleBasedChatSelectsPatternsRelevantToTheQuestion() {
         assertThat(text(SHOP.chat("message", "Is the disk full?")))
                 .contains("No space left", "No model has answered")
                 .doesNotContain("refused");
@@ -90,7 +90,7 @@ final class AssistantTest {
     }
 
     @Test
-    void chatWithoutAModelOrdersProblemsAsAskedAndSaysWhatItDoesNotKnow() {
+    void ruleBasedChatSortsProblemsAsRequestedAndStatesItsLimitations() {
         AssistantFixture shop = AssistantFixture.about(
                 SERVER,
                 AnalysisFixture.log(
@@ -117,7 +117,7 @@ final class AssistantTest {
     }
 
     @Test
-    void keptPromptIsNotUsedForALaterAnalysisOrForAProjectThatWasCreatedAgain() {
+    void cachedPromptIsInvalidatedByANewAnalysisOrARecreatedProject() {
         AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         var _ = shop.newModel("openai");
         assertThat(shop.explain().path("analysis").asText()).isEqualTo(shop.analysis());
@@ -145,7 +145,7 @@ final class AssistantTest {
     }
 
     @Test
-    void modelAnswersOnceAndAgainWhenTheKnowledgeChanges() {
+    void modelResponseIsCachedUntilTheKnowledgeBaseChanges() {
         AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         FakeAiProvider.Model model =
                 shop.newModel("anthropic").answer("The disk", " is full.").answer("Rotate.");
@@ -166,7 +166,7 @@ final class AssistantTest {
     }
 
     @Test
-    void previewIsWhatTheModelGets() {
+    void previewEqualsThePromptSentToTheModel() {
         AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         FakeAiProvider.Model model = shop.newModel("openai");
 
@@ -184,7 +184,7 @@ final class AssistantTest {
     }
 
     @Test
-    void promptStaysWithinEveryBudgetFromTheMinimumThatTheErrorNames() {
+    void promptFitsEveryTokenBudgetFromTheReportedMinimum() {
         List<Map<String, String>> messages = new ArrayList<>();
         IntStream.range(0, 20)
                 .forEach(i -> messages.add(said(i % 2 == 0 ? "user" : "assistant", i + " \"long\"\n".repeat(200))));
@@ -236,7 +236,7 @@ final class AssistantTest {
     }
 
     @Test
-    void rulesAnswerWhenTheProviderFailsUnlessAModelIsRequired() {
+    void providerFailureFallsBackToRulesUnlessAiIsRequired() {
         AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         String unknown = "{\"error\":{\"message\":\"no such model\"}}";
         FakeAiProvider.Model model = shop.newModel("openai");

@@ -32,7 +32,7 @@ class BenchmarkTest {
     }
 
     @Test
-    void runsAreMeasuredComparedCancelledAndLeaveNothing() {
+    void runsCanBeComparedAndCancelledAndCleanUpTheirData() {
         try (LogServerFixture server = LogServerFixture.start()) {
             assertThat(server.get(PATH + "/latest").code()).isEqualTo("BENCHMARK_NOT_FOUND");
             assertThat(server.post(PATH, "{\"families\":[\"disk\"]}").code()).isEqualTo("INVALID_ARGUMENT");
@@ -61,7 +61,7 @@ class BenchmarkTest {
     }
 
     @Test
-    void serverWithLittleMemoryRefuses() {
+    void benchmarkIsRejectedWhenMemoryIsLow() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             server.client().kv().blocking().set("of a user", "x");
             assertThat(server.post(PATH, "{}").code()).isEqualTo("OUT_OF_MEMORY");
@@ -69,7 +69,7 @@ class BenchmarkTest {
     }
 
     @Test
-    void runFailsAlsoIfItsEndCannotBeStored() {
+    void runIsReportedAsFailedEvenIfFullMemoryPreventsStoringItsStatus() {
         try (LogServerFixture server = LogServerFixture.start("memory.policy=noeviction")) {
             IntStream.range(0, 40).forEach(i -> server.client().kv().blocking().set("k" + i, "x".repeat(500_000)));
             var _ = server.post(PATH, "{\"duration_ms\":10000,\"families\":[\"kv\",\"pubsub\"]}")
@@ -86,7 +86,7 @@ class BenchmarkTest {
     }
 
     @Test
-    void startRemovesWhatACrashHasLeft(@TempDir Path folder) {
+    void startupCleansUpARunInterruptedByACrash(@TempDir Path folder) {
         String[] stored = {"persistence.enabled=true", "persistence.dir=" + folder};
         try (LogServerFixture server = LogServerFixture.start(stored)) {
             var _ = server.post(PATH, "{\"duration_ms\":10,\"families\":[\"pubsub\"]}")

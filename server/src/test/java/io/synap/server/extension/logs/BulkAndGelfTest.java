@@ -20,7 +20,7 @@ class BulkAndGelfTest {
     private final String project = LogServerFixture.newId();
 
     @Test
-    void eachActionGetsItsOwnResult() {
+    void bulkResponseHasAStatusPerAction() {
         byte[] body = """
             {"index":{"_index":"shop"}}
             {"message":"café"}
@@ -50,7 +50,7 @@ class BulkAndGelfTest {
     }
 
     @Test
-    void clientsOfElasticsearchGetTheirFirstQuestionsAnswered() {
+    void elasticsearchHealthAndVersionProbesSucceed() {
         String base = path(project) + "/elasticsearch";
 
         assertThat(server.get("/_cat/health").status()).isEqualTo(200);
@@ -62,7 +62,7 @@ class BulkAndGelfTest {
     }
 
     @Test
-    void levelInTheLineWinsOverTheOutputStreamOfAContainer() {
+    void levelInTheMessageOverridesTheContainerStdoutOrStderrLevel() {
         server.post(path(project) + "/gelf", """
             {"_container_id":"ab","level":6,"short_message":"{\\"level\\":\\"error\\",\\"msg\\":\\"failed\\"}"}
             {"_container_id":"ab","level":3,"short_message":"INFO started"}
@@ -103,7 +103,7 @@ class BulkAndGelfTest {
     }
 
     @Test
-    void gelfTakesOneMessageOrSeveral() {
+    void gelfEndpointAcceptsSingleAndBatchedMessages() {
         String gelf = path(project) + "/gelf";
 
         Answer one = server.post(gelf, "{\n\"short_message\": \"a\",\n\"level\": 4\n}");

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Records that arrive over many days give the same answers as when they arrive on one, and so are in one Lucene index. */
+/**
+ * Tests that records ingested over many days give the same query results as records ingested on one day into a single
+ * Lucene index.
+ */
 class DailyIndexTest {
     private static final long SEED = TestSeed.get();
     private static final Instant START = Instant.parse("2030-01-01T12:00:00Z");
@@ -61,7 +64,7 @@ class DailyIndexTest {
     /** The ids of each upload on both servers. */
     private final List<List<String>> files = new ArrayList<>();
 
-    /** The indexer reads it for each batch, so it also sees in which order the partitions are created. */
+    /** A clock that also records the creation order of partitions, because the indexer reads it for each batch. */
     private final class DayClock extends Clock {
         final Set<String> created = new CopyOnWriteArraySet<>();
         volatile Instant now = START;
@@ -146,7 +149,7 @@ class DailyIndexTest {
     }
 
     @Test
-    void answersDoNotDependOnTheDaysOfIngestion() throws IOException {
+    void queryResultsAreIndependentOfDailyPartitioning() throws IOException {
         SearchFixture manyDays = start("0");
         try (var _ = manyDays.server()) {
             SearchFixture neighbour = SearchFixture.ofNewProject(manyDays.server());
@@ -193,7 +196,7 @@ class DailyIndexTest {
     }
 
     @Test
-    void anExportReadsNoHistoryOfDaysWithoutItsTimes() throws IOException {
+    void exportSkipsHistoryOfPartitionsOutsideItsTimeRange() throws IOException {
         SearchFixture shop = start("0");
         try (LogServerFixture server = shop.server()) {
             server.store().save(server.store().newProject(project, 1));
@@ -220,7 +223,7 @@ class DailyIndexTest {
 
     @Test
     @Tag("nightly")
-    void lostDaysAreRebuiltNewestFirstAndOnlyTheirSearchesArePartial() throws IOException {
+    void lostPartitionsAreRebuiltNewestFirstAndOnlyTheirSearchesArePartial() throws IOException {
         SearchFixture first = start("0");
         try (var _ = first.server()) {
             fill(first);
@@ -292,7 +295,7 @@ class DailyIndexTest {
                 .asBoolean();
     }
 
-    /** None on a system without /proc. */
+    /** Returns the memory-mapped partitions, or an empty list on a system without /proc. */
     private List<String> mappedPartitions() throws IOException {
         Path maps = Path.of("/proc/self/maps");
         String text = Files.exists(maps) ? Files.readString(maps) : "";

@@ -85,7 +85,7 @@ class ExportTest {
     }
 
     @Test
-    void theReportIsOneFileInWhichLogsStayText() throws NoSuchAlgorithmException {
+    void htmlReportIsSelfContainedAndEscapesLogContent() throws NoSuchAlgorithmException {
         LogServerFixture.Answer answer = get(exportOf(analyse("app.log", "<img src=x> \\\"Müller\\\" ../{}")) + "html");
         String html = answer.text();
 
@@ -105,7 +105,7 @@ class ExportTest {
     }
 
     @Test
-    void anAnalysisWithoutRecordsAndOneWithAWrongTimeHaveReports() {
+    void htmlReportHandlesEmptyAnalysesAndOutlierTimestamps() {
         assertThat(get(exportOf(analyses.completed("{}").path("id").asText()) + "html")
                         .text())
                 .contains("No records.");
@@ -118,7 +118,7 @@ class ExportTest {
     }
 
     @Test
-    void aSharedReportHasOnlyThePublicEntriesOfItsOwnProject() throws IOException {
+    void sharedReportIncludesOnlyPublicKnowledgeEntriesOfItsProject() throws IOException {
         String id = analyse("app.log", "");
         String pattern = analyses.get(id).at("/result/patterns/1/pattern_id").asText();
         for (String visibility : List.of("private", "public")) {
@@ -153,7 +153,7 @@ class ExportTest {
     }
 
     @Test
-    void redactionCoversEveryForm() {
+    void redactionAppliesToEveryExportFormat() {
         String id = analyse("anna@example.com.log", "for anna@example.com");
         String export = exportOf(id);
         for (String path : List.of(
@@ -185,7 +185,7 @@ class ExportTest {
 
     /** Only an export with redaction takes its cells from the JSON of the records. */
     @Test
-    void cellsHaveTheFieldsOfTheJson() {
+    void csvWithoutSecretsIsIdenticalWithAndWithoutRedaction() {
         upload("""
             {"level":"warn","logger":"shop","thread":"main","trace_id":"abc","msg":"slow","zone":"west"}
             plain words
@@ -198,7 +198,7 @@ class ExportTest {
     }
 
     @Test
-    void tablesHaveTheRowsOfTheResult() {
+    void csvTablesMatchTheAnalysisResult() {
         String export = exportOf(analyse("app.log", ""));
 
         assertThat(get(export + "csv").text().lines())
@@ -220,7 +220,7 @@ class ExportTest {
     }
 
     @Test
-    void recordsAreSelectedAsAListOrASearchSelectsThem() {
+    void exportFiltersMatchListAndSearchFilters() {
         upload(LOG);
         assertThat(get("/export/json?level=error").ok().findValues("id"))
                 .hasSize(3)
@@ -239,7 +239,7 @@ class ExportTest {
     }
 
     @Test
-    void badRequestsAreRefusedWithWhatToDo() {
+    void invalidRequestsAreRejectedWithActionableErrors() {
         String export = exportOf(analyse("app.log", ""));
         assertThat(get(export + "csv?table=users").text()).contains("table must be one of records, patterns");
         assertThat(get(export + "csv?columns=colour").text()).contains("'colour' is no column of records; use time");
@@ -251,7 +251,7 @@ class ExportTest {
     }
 
     @Test
-    void anAnalysisWhoseRecordsHaveExpiredSaysSo() {
+    void analysisExportReportsExpiredRecordsAsMissing() {
         upload(AnalysisFixture.log(5, i -> "INFO early " + i));
         upload(LOG);
         String id = analyses.completed("{}").path("id").asText();
@@ -272,7 +272,7 @@ class ExportTest {
     }
 
     @Test
-    void anExportThatLosesRecordsNeverLooksComplete() throws IOException {
+    void exportIsMarkedIncompleteIfRecordsAreRemovedMidStream() throws IOException {
         LogProjectRooms rooms = server.store().rooms(analyses.project());
         byte[] event = LogRecord.encode(List.of(new LogRecord(ParsedLogEntry.unparsed("a".repeat(2000)), "", "")));
         for (int i = 0; i < 500; i++) {
@@ -302,7 +302,7 @@ class ExportTest {
     }
 
     @Test
-    void theEndIsReportedAndAudited() {
+    void completedExportPublishesCompletionAndAuditEvents() {
         upload(LOG);
         String request = "export-" + analyses.project();
         var _ = server.get(analyses.path("/export/json"), "X-Request-Id", request)

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class FullMemoryTest {
     @Test
-    void aJobOfTheServerWaitsForMemoryAndKeepsItsAttempts() {
+    void builtInJobWaitsForMemoryWithoutUsingUpAttempts() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             JobService service = server.extensions().runtime().get(JobService.class);
             service.stop();
@@ -104,7 +104,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void workCanBeStoppedWhileKeysFillTheMemory() {
+    void schedulesAndSourcesCanBeStoppedWhenMemoryIsFull() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             sendAll(server, "20", """
                 POST /jobs {'type':'t','handler':'worker'}
@@ -190,7 +190,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void aNotificationForARoomWaitsForMemoryAndKeepsItsAttempts() {
+    void roomNotificationWaitsForMemoryWithoutUsingUpAttempts() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             sendAll(server, "201", """
                 POST /projects {'id':'p'}
@@ -215,7 +215,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void aTestNotificationThatWaitsForMemoryHasNotFailed() {
+    void channelTestReportsWaitingUntilMemoryIsAvailable() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             sendAll(server, "201", """
                 POST /projects {'id':'p'}
@@ -234,7 +234,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void aChannelWithoutItsQueuePreventsNeitherTheStartNorItsDeletion() {
+    void channelWithAMissingQueueBlocksNeitherStartupNorDeletion() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             String channels = "/api/v1/projects/shop/alerts/channels";
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();

@@ -38,7 +38,7 @@ class IncidentReportTest {
     }
 
     @Test
-    void anEarlierOutageDoesNotHideThePresentOne() {
+    void explanationReportsBothAnEarlierAndAnOngoingOutage() {
         ofRequests(i -> i >= 300 && i < 600 ? 502 : i >= 940 ? 503 : 200);
 
         assertThat(server.post(analyses.path("/explain"), "{}")
@@ -71,14 +71,14 @@ class IncidentReportTest {
     }
 
     @Test
-    void oneFailedRequestIsOneProblem() {
+    void singleHttp500IsClassifiedAsExactlyOneProblem() {
         assertThat(ofRequests(i -> i == 400 ? 500 : 200).at("/summary/classes"))
                 .extracting(JsonNode::asInt)
                 .containsExactly(1);
     }
 
     @Test
-    void aNewExceptionLeadsThoughItsFirstLineIsOld() {
+    void newExceptionIsReportedFirstEvenIfItsFirstLineIsAKnownPattern() {
         String trace = "ERROR Exception on /cart password=hunter2x\n"
                 + "Traceback (most recent call last):\n"
                 + "  File \"shop.py\", line 12, in add\n"

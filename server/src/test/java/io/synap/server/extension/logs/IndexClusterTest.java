@@ -49,7 +49,7 @@ class IndexClusterTest {
     }
 
     @Test
-    void followersIndexEachRecordOnceAndAreReadyToLead() throws IOException {
+    void followersIndexEachRecordOnceAndServeSearchesAfterFailover() throws IOException {
         members.addAll(LogServerFixture.cluster(folder, MEMBERS));
         LogServerFixture any = members.getFirst();
         Eventually.untilAskingRarely(() -> any.get("/api/v1/projects").status() == 200);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The index on disk, when its files or the records change behind its back. */
+/** Tests recovery of the on-disk index after its files or the records are changed externally. */
 class IndexRecoveryTest {
     @TempDir
     Path folder;
@@ -79,7 +79,7 @@ class IndexRecoveryTest {
     }
 
     @Test
-    void theIndexContinuesAndFollowsDataThatWasTakenBack() throws IOException {
+    void indexResumesAfterRestartAndRollsBackToARestoredBackup() throws IOException {
         String id;
         try (LogServerFixture server = start("data", "0")) {
             SearchFixture project = SearchFixture.ofNewProject(server);
@@ -123,7 +123,7 @@ class IndexRecoveryTest {
 
     @Test
     @Tag("nightly")
-    void onlyExpiredRecordsThatComeBackAreIndexedAgain() throws IOException {
+    void backupRestoreReindexesOnlyPreviouslyExpiredRecords() throws IOException {
         String id;
         try (LogServerFixture server = start("data", "0")) {
             SearchFixture project = SearchFixture.ofNewProject(server);

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /** How well entries are suggested. {@code -Dsynap.model} names the folder of the embedding model. */
 @Timeout(600)
 class KnowledgeAccuracyTest {
-    /** @param first related questions whose first suggestion is right */
+    /** @param first the number of related queries whose first suggestion is correct */
     private record Figures(long first, long wrongFirst, long unrelatedWithSuggestion) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(KnowledgeAccuracyTest.class);
@@ -64,7 +64,7 @@ class KnowledgeAccuracyTest {
     }
 
     @Test
-    void rewordedMessagesFindTheirEntriesAndOthersFindNone() {
+    void rewordedMessagesMatchTheirEntriesWithFewFalsePositives() {
         Figures figures = measure(LogServerFixture.shared());
         assertThat(figures.first()).isGreaterThanOrEqualTo(22);
         assertThat(figures.unrelatedWithSuggestion()).isLessThanOrEqualTo(3);
@@ -73,7 +73,7 @@ class KnowledgeAccuracyTest {
 
     @Test
     @Tag("nightly")
-    void theModelFindsThemToo() {
+    void embeddingModelMatchesRewordedMessagesToTheirEntries() {
         String folder = System.getProperty("synap.model", "");
         assumeTrue(!folder.isEmpty(), "The embedding model is missing: name its folder with -Dsynap.model");
         try (LogServerFixture server = LogServerFixture.start("logs.model_folder=" + folder)) {

@@ -35,7 +35,7 @@ class KnowledgeServersTest {
     }
 
     @Test
-    void rightsVotesAndVersionsHoldAcrossARestart() throws IOException {
+    void permissionsAreEnforcedAndVotesAndVersionsSurviveARestart() throws IOException {
         String[] settings = {
             "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN),
             "persistence.enabled=true",
@@ -127,7 +127,7 @@ class KnowledgeServersTest {
 
     @Test
     @Tag("nightly")
-    void eachMemberHasTheChangesOfTheLeadersBeforeIt() throws IOException {
+    void entriesAndVersionsSurviveSuccessiveLeaderChanges() throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
             KnowledgeBaseFixture base = new KnowledgeBaseFixture(members.getFirst(), "shop", "");

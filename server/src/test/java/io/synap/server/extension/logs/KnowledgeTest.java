@@ -38,7 +38,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aPatternFindsItsEntryAlsoAfterAMerge() {
+    void linkedEntryIsStillSuggestedAfterAPatternMerge() {
         String first = mine(base, "ledger 7 is out of balance");
         String second = mine(base, "the accounts of branch 12 do not add up at all");
         assertThat(base.add("'title':'Rounding','pattern_ids':['" + first + "']")
@@ -54,7 +54,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void theBytesOfAProjectAndOfAPageAreLimited() {
+    void knowledgeBaseSizeAndPageSizeAreLimited() {
         // Each takes six bytes in JSON.
         String large = "'title':'T','solution':'" + "\\u0001".repeat(16_000) + "'";
         for (int first = 0; first < 348; first += 12) {
@@ -77,7 +77,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aPatternFindsItsEntriesAfterItsTemplateHasWidened() {
+    void entriesAreStillSuggestedAfterThePatternTemplateGeneralizes() {
         String line = "could not renew the lease of tenant %s within the grace period\n";
         String id = mine(base, line.formatted("alpha"));
         base.add("'id':'a','title':'A','pattern_ids':['" + id + "']");
@@ -98,7 +98,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aTextFindsEntriesByFormWordsAndMeaning() {
+    void textMatchesEntriesByTemplateKeywordsAndSemanticSimilarity() {
         base.add(DISK);
         assertThat(kinds(base.suggest("text", "10:00:01 ERROR  no space left on device sda1")))
                 .startsWith("template");
@@ -113,7 +113,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aPatternThatReportsNoErrorNeedsACloserMatch() {
+    void nonErrorPatternNeedsHigherSimilarityForASuggestion() {
         base.add("'title':'Wrong password','template':'Failed password for <*> from <*> port <*>'");
         assertThat(base.suggest("pattern_id", mine(base, "Accepted password for ann from 10.0.0.1 port 22")))
                 .isEmpty();
@@ -122,7 +122,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aTemplateDoesNotFitEverything() {
+    void overlyGenericTemplatesDoNotMatchUnrelatedText() {
         base.add("'title':'A','template':'<*>'");
         base.add("'title':'B','template':'error <*>'");
         base.add("'title':'C','template':'[wasm].* (a+)+$'");
@@ -159,7 +159,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void ofConcurrentEditsOfOneVersionOneSucceeds() {
+    void onlyOneConcurrentEditOfTheSameVersionSucceeds() {
         base.add(DISK);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<CompletableFuture<Answer>> edits = IntStream.range(0, 4)
@@ -206,7 +206,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aPublicEntryReachesOtherProjectsAndTellsNothingElse() {
+    void publicEntryIsVisibleToOtherProjectsWithoutLeakingProjectData() {
         KnowledgeBaseFixture other = KnowledgeBaseFixture.in(base.server());
         String line = "the quokka feeder 3 is jammed in " + base.project().replaceAll("\\d", "x");
         String pattern = mine(base, line);
@@ -264,7 +264,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void anExportCanBeImportedAgainAndAgain() {
+    void exportRoundTripsAndImportIsIdempotent() {
         base.load(IntStream.range(0, 80)
                 .mapToObj(i -> Map.of("id", "e" + i, "title", "Größe 😀 " + i, "solution", "line\n".repeat(3000)))
                 .toList());

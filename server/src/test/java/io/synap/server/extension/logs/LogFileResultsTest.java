@@ -35,7 +35,7 @@ class LogFileResultsTest {
     }
 
     @Test
-    void exportsAreReadWhenUploadedOrPushed() {
+    void jsonAndCsvLogExportsAreParsedOnUploadAndPush() {
         String entry = "{\"timestamp\":1772359200000,\"level\":\"error\",\"message\":\"a; b\"}";
         for (String file : List.of(
                 "[" + entry + "]",
@@ -53,7 +53,7 @@ class LogFileResultsTest {
     }
 
     @Test
-    void fileThatIsNotUnderstoodSaysSo() {
+    void unrecognizedFileFormatProducesAWarning() {
         JsonNode file = upload("odd.log", "the till is open\nthe till is closed\n");
 
         assertThat(file.at("/warnings/0").asText()).contains("not recognized", "2 of 2 entries");
@@ -62,7 +62,7 @@ class LogFileResultsTest {
     }
 
     @Test
-    void fileThatLosesItsStartSaysSoUntilItIsDeleted() {
+    void fileTrimmedByRetentionMakesAnalysesPartialUntilDeleted() {
         server.send("PUT", path(project), "{\"retention_bytes\":100000}").ok();
         JsonNode large = upload(
                 "large.log",

@@ -167,7 +167,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void aProjectThatTheBudgetRefusesLeavesNoRoom() {
+    void projectRejectedByTheStorageBudgetLeavesNoOrphanRoom() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             String refused = IntStream.range(0, 1000)
                     .mapToObj(i -> "p" + i)
@@ -183,7 +183,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void aProjectInMemoryKeepsItsFormatAndTheFeatureLevelUntilItIsChanged() {
+    void inMemoryProjectKeepsItsFormatAndFeatureLevelUntilHistoryIsEnabled() {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (LogServerFixture server = start("logs.history_memory_bytes=0")) {
             server.post(PROJECTS, "{\"id\":\"shop\"}").ok();
@@ -219,7 +219,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void theQuotaTrimsTheLargestProjectAndSaysSo() {
+    void historyQuotaTrimsTheLargestProjectAndReportsTheEviction() {
         try (LogServerFixture server = start("logs.history_bytes_max=1mb");
                 LogHistoryQuota quota = new LogHistoryQuota(server.store())) {
             String small = PROJECTS + "/" + server.newProject();

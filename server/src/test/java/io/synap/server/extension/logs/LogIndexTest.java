@@ -31,7 +31,7 @@ class LogIndexTest {
     private final String project = server.newProject();
 
     @Test
-    void streamsAreReadInTheOrderOfTime() {
+    void streamsAreMergedInTimestampOrder() {
         String push = """
             {"streams": [
               {"stream": {"app": "a"}, "values": [["%d", "third timeout"], ["%d", "first timeouts"]]},
@@ -53,7 +53,7 @@ class LogIndexTest {
     }
 
     @Test
-    void theStartMarkOfARoomIsNoUnreadableEvent() {
+    void roomStartMarkerIsNotLoggedAsAnUnreadableEvent() {
         Logger logger = (Logger) LoggerFactory.getLogger("io.synap.logs.query.index.ProjectLogIndexer");
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();

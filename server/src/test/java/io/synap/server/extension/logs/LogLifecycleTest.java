@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When log analysis runs. */
+/** Tests when log analysis starts. */
 @Timeout(120)
 class LogLifecycleTest {
     private static final String LINES = "/api/v1/projects/a/logs";
@@ -22,7 +22,7 @@ class LogLifecycleTest {
     @TempDir
     Path folder;
 
-    /** Without a command, which would start the analysis. */
+    /** Polls the counters directly, because a command would start log analysis. */
     private static void awaitProcessed(TestServer server, long lines) {
         LogAnalysisCounters counters = server.extensions().counters();
         Eventually.until(() -> counters.processed.sum() == lines);
@@ -33,7 +33,7 @@ class LogLifecycleTest {
     }
 
     @Test
-    void itStartsWithTheServerOnlyIfThereAreProjects() {
+    void logAnalysisStartsWithTheServerOnlyIfProjectsExist() {
         try (LogServerFixture first = start("data", "logs.worker_threads=0")) {
             assertThat(first.get("/api/v1/streams").status()).isEqualTo(200);
             assertThat(first.get("/shared/x").code()).isEqualTo("SHARE_NOT_FOUND");
@@ -48,7 +48,7 @@ class LogLifecycleTest {
     }
 
     @Test
-    void aReplicaReadsAndTakesOverWhenItIsPromoted() throws IOException {
+    void replicaIsReadOnlyAndProcessesTheBacklogAfterPromotion() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no write waits for replicas");
         try (LogServerFixture primary = start("primary", "logs.worker_threads=0");
                 TestServer replica = TestServer.restarting(folder.resolve("replica"), "resp.enabled=false")) {
@@ -78,7 +78,7 @@ class LogLifecycleTest {
     }
 
     @Test
-    void itCanBeSwitchedOff() {
+    void disabledLogAnalysisReturns501() {
         try (LogServerFixture server = LogServerFixture.start("logs.enabled=false")) {
             assertThat(server.get("/api/v1/projects").toString())
                     .startsWith("501")

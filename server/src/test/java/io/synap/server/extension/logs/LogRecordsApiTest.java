@@ -57,7 +57,7 @@ class LogRecordsApiTest {
     }
 
     @Test
-    void filterOnAPatternFindsThoseThatWereMergedIntoIt() {
+    void patternFilterIncludesRecordsOfMergedPatterns() {
         upload(id, "cache is warm\nthe disk has no space left\nbye");
         List<String> ids = server.get(logs + "?order=asc").ok().findValuesAsText("pattern_id");
         assertThat(messages("pattern_id=" + ids.get(0))).containsExactly("cache is warm");
@@ -71,7 +71,7 @@ class LogRecordsApiTest {
     }
 
     @Test
-    void pagesHaveEachRecordOnceInTheOrderOfReceipt() {
+    void paginationReturnsEachRecordOnceInArrivalOrder() {
         List<String> lines =
                 IntStream.range(0, 6000).mapToObj(number -> "job " + number).toList();
         upload(id, String.join("\n", lines));
@@ -86,7 +86,7 @@ class LogRecordsApiTest {
     }
 
     @Test
-    void recordsOfSeveralProjectsAreMergedInOneOrder() {
+    void recordsOfSeveralProjectsAreMergedByArrivalTime() {
         String other = server.newProject();
         for (int i = 0; i < 4; i++) {
             upload(i % 2 == 0 ? id : other, "a " + i + "\nb " + i);
@@ -100,7 +100,7 @@ class LogRecordsApiTest {
     }
 
     @Test
-    void pageOfLongRecordsEndsEarly() {
+    void pageOfLargeRecordsIsCappedBySize() {
         upload(id, ("x".repeat(60_000) + "\n").repeat(40));
 
         assertThat(server.get(logs).ok().get("data").size()).isLessThan(40);
@@ -108,7 +108,7 @@ class LogRecordsApiTest {
     }
 
     @Test
-    void wrongArgumentsAreRefusedAlsoWithoutRecords() {
+    void invalidArgumentsAreRejectedEvenInAnEmptyProject() {
         assertThat(server.get(logs + "?colour__eq=red").code()).isEqualTo("INVALID_ARGUMENT");
         assertThat(server.get(logs + "?order_by=level").code()).isEqualTo("INVALID_ARGUMENT");
         assertThat(server.get(logs + "?cursor=asc.1.0.0.a").code()).isEqualTo("INVALID_CURSOR");

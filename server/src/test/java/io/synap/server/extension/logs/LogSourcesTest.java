@@ -52,7 +52,7 @@ class LogSourcesTest {
         return "/api/v1/projects/" + project + "/streaming/sources" + rest;
     }
 
-    /** @param members of JSON, with single quotes */
+    /** @param members the JSON members of the source, written with single quotes */
     private LogServerFixture.Answer create(String members) {
         return server.post(path(""), "{" + members.replace('\'', '"') + "}");
     }
@@ -146,7 +146,7 @@ class LogSourcesTest {
         'type':'command','command':'echo hello'             | SOURCE_REFUSED
         'type':'http','url':'file:FOLDER/a.log'             | INVALID_ARGUMENT
         """)
-    void whatIsWrongOrNotAllowedIsRefused(String members, String code) {
+    void invalidOrDisallowedSourceIsRejected(String members, String code) {
         assertThat(create(members.replace("FOLDER", server.folder().toString())).code())
                 .isEqualTo(code);
         assertThat(server.get(path("")).ok().path("data")).isEmpty();
@@ -175,7 +175,7 @@ class LogSourcesTest {
 
     @Test
     @Tag("ci")
-    void loggerSendsInEachForm() throws Exception {
+    void syslogSourceAcceptsRfc3164AndRfc5424OverUdpAndTcp() throws Exception {
         String port = Integer.toString(listen("syslog"));
         List<String> forms =
                 List.of("--udp --rfc3164", "--udp --rfc5424", "--tcp --rfc3164", "--tcp --rfc5424 --octet-count");
@@ -190,7 +190,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void aPortIsOpenOnlyWhileItsSourceAndItsProjectAre() throws IOException {
+    void portIsBoundOnlyWhileSourceAndProjectAreActive() throws IOException {
         int port = listen("syslog");
         assertThat(create("'type':'gelf','port':" + port).text()).contains("SOURCE_REFUSED", "in use");
         try (Socket sender = new Socket(LOOPBACK, port)) {
@@ -213,7 +213,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void gelfOverTcpCanBeCompressedIfThatLeavesNoNul() throws IOException {
+    void compressedGelfWithoutNulBytesIsAcceptedOverTcp() throws IOException {
         int port = listen("gelf");
         ByteArrayOutputStream zipped = new ByteArrayOutputStream();
         try (DeflaterOutputStream out = new DeflaterOutputStream(zipped)) {
@@ -229,7 +229,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void gelfArrivesCompressedOverUdpAndBesideABadMessageOverTcp() throws IOException {
+    void gelfAcceptsGzipOverUdpAndSkipsMalformedMessagesOverTcp() throws IOException {
         int port = listen("gelf");
         ByteArrayOutputStream zipped = new ByteArrayOutputStream();
         try (GZIPOutputStream out = new GZIPOutputStream(zipped)) {
@@ -247,7 +247,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void aFileContinuesWhereItsSourceWasStopped() throws IOException {
+    void restartedFileSourceResumesAtItsOffsetAcrossRotation() throws IOException {
         Path file = Files.writeString(server.folder().resolve(project + ".log"), "one\n");
         create("'id':'s','type':'file','path':'" + file + "'").ok();
         awaitBodies("one");
@@ -262,7 +262,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void aCommandRunsAtItsIntervalAndOneThatFailsSaysSo() {
+    void commandSourceRunsPeriodicallyAndReportsFailures() {
         create("'id':'failing','type':'command','command':'fail'").ok();
         create("'type':'command','command':'hello','interval_ms':100").ok();
 
@@ -271,7 +271,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void aCommandGetsFewVariablesAndItsChildrenEndWithIt() throws IOException {
+    void commandSourceHasAMinimalEnvironmentAndStopKillsItsChildren() throws IOException {
         Files.writeString(server.folder().resolve("script.sh"), """
             sleep 60 &
             echo $!
@@ -294,7 +294,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void aUrlIsPolledWithItsSecretsAndNoRedirectIsFollowed() throws IOException {
+    void httpSourcePollsWithCredentialsAndFollowsNoRedirects() throws IOException {
         MockHttpServer site = new MockHttpServer(exchange -> {
             byte[] body = (exchange.getRequestHeaders().getFirst("Authorization") + " " + exchange.getRequestURI())
                     .getBytes(UTF_8);
@@ -326,7 +326,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void theReasonOfAFailingUrlDoesNotQuoteTheAnswer() throws IOException {
+    void httpSourceErrorDoesNotLeakTheResponse() throws IOException {
         try (ServerSocket site = new ServerSocket(0, 1, LOOPBACK)) {
             site.setSoTimeout(60_000);
             create("'id':'odd','type':'http','url':'http://127.0.0.1:" + site.getLocalPort() + "'")

@@ -78,7 +78,7 @@ class LogTailTest {
     }
 
     @Test
-    void tailStartsAtTheEndAndPassesWhatItsFiltersSelect() throws Exception {
+    void tailDeliversOnlyNewRecordsMatchingItsFilters() throws Exception {
         send("disk was full");
         awaitBatches(1);
         Iterator<JsonNode> events = events("search=disk&body__endswith=full&source=http", "");
@@ -107,7 +107,7 @@ class LogTailTest {
     }
 
     @Test
-    void cursorSaysWhetherTheRetentionHasOvertakenIt() throws Exception {
+    void resumeReportsWhetherRetentionRemovedUnreadRecords() throws Exception {
         Iterator<JsonNode> events = events("", "");
         events.next();
         send("one", "two");
@@ -124,7 +124,7 @@ class LogTailTest {
     }
 
     @Test
-    void clientWithoutCreditIsToldOfAGapAndThenContinues() throws Exception {
+    void clientWithoutCreditGetsAGapEventAfterATrimAndResumes() throws Exception {
         Socket socket = new Socket("/ws");
         socket.ask("logs.subscribe", "{'project':'" + project + "','subscription':'t','credit':0}");
         assertThat(socket.next().path("success").asBoolean()).isTrue();
@@ -144,7 +144,7 @@ class LogTailTest {
     }
 
     @Test
-    void tailEndsWithItsProject() throws Exception {
+    void deletingAProjectEndsItsTails() throws Exception {
         Socket socket = new Socket(path + "/logs/stream?body__ne=first");
         socket.next();
         send("first", "second");
@@ -174,7 +174,7 @@ class LogTailTest {
     }
 
     @Test
-    void slowClientsHoldBoundedMemoryAndLeaveRoomForOthers() throws Exception {
+    void slowClientsUseBoundedMemoryAndDoNotStarveOtherClients() throws Exception {
         List<String> lines =
                 IntStream.range(0, 20).mapToObj(i -> i + " " + "x".repeat(2000)).toList();
         send(lines.toArray(String[]::new));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class LogWorkerCommandTest {
     @Test
-    void workerProcessesWhatTheServerLeavesAndStopsCleanly() throws Exception {
+    void externalWorkerProcessesTheBacklogAndExitsCleanly() throws Exception {
         try (LogServerFixture server = LogServerFixture.start("logs.worker_threads=0")) {
             String project = "/api/v1/projects/" + server.newProject();
             server.post(project + "/logs", "one\ntwo").ok();

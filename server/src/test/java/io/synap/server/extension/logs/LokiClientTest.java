@@ -57,13 +57,13 @@ class LokiClientTest {
     }
 
     @Test
-    void aQueryInBatchesHasEachLineOnce() throws Exception {
+    void logcliBatchedQueryReturnsEachLineOnce() throws Exception {
         assertThat(run("query", "-o", "raw", "--batch=7", "--limit=100", TILL).lines())
                 .containsExactlyInAnyOrderElementsOf(LINES);
     }
 
     @Test
-    void itReadsTheOtherAnswers() throws Exception {
+    void logcliReadsSeriesStatsInstantQueriesAndDetectedFields() throws Exception {
         assertThat(run("series", TILL)).contains("{app=\"till\", service_name=\"till\"}");
         assertThat(run("stats", TILL)).contains("entries: 25");
         assertThat(run("instant-query", "sum(count_over_time(" + TILL + "[1h]))"))

@@ -63,7 +63,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void batchesWhoseTimesOverlapAreMergedInOneOrder() {
+    void overlappingBatchesAreMergedInTimestampOrder() {
         LokiFixture project = new LokiFixture();
         int streams = 20;
         for (int stream = 0; stream < streams; stream++) {
@@ -95,7 +95,7 @@ class LokiLimitsTest {
 
     @Test
     @Tag("nightly")
-    void theLimitOfStreamsCountsOnlyThoseOfTheSelector() {
+    void streamLimitCountsOnlyStreamsMatchingTheSelector() {
         LokiFixture project = new LokiFixture();
         List<Object> streams = IntStream.rangeClosed(0, 10_000)
                 .<Object>mapToObj(
@@ -130,7 +130,7 @@ class LokiLimitsTest {
                 == LogQlLineSource.CountResult.COMPLETE);
     }
 
-    /** @param query returns whether its result is whole. Its first work outlasts the time limit */
+    /** @param query returns whether its result is complete; its first callback exceeds the time limit */
     private static void assertStopsWhenLate(BiPredicate<LogQlLineSource, Runnable> query) {
         Duration time = Duration.ofMillis(200);
         AtomicInteger calls = new AtomicInteger();
@@ -146,7 +146,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void theMostPointsAreAllowedBetweenAnyTimes() {
+    void maximumPointCountIsAllowedForAnUnalignedRange() {
         JsonNode answer = SHOP.get(
                 "query_range",
                 "query",

@@ -64,7 +64,7 @@ class LokiPushTest {
     }
 
     @Test
-    void goodLinesAreStoredBesideBadOnesAndTheAnswerIs400() throws IOException {
+    void partlyInvalidPushStoresValidLinesAndReturns400() throws IOException {
         Answer answer = server.send("POST", path(project) + PUSH, gzip("""
             {"streams": [
               {"entries": []},
@@ -96,7 +96,7 @@ class LokiPushTest {
     }
 
     @Test
-    void unreadableLabelsAndEntriesOfProtobufLoseNoOtherLine() {
+    void malformedProtobufLabelsAndEntriesDoNotDropValidLines() {
         String labels = "{job=\"a\",b}";
         // A stream: the entries "x", one that ends within a field, and "y"; then the labels.
         byte[] push = HexFormat.of()
@@ -129,7 +129,7 @@ class LokiPushTest {
     }
 
     @Test
-    void oddNamesOfAttributesLoseNoLine() {
+    void malformedOrOversizedAttributeNamesDropNoLines() {
         String path = "/api/v1/projects/" + project;
         String push =
                 "{'streams':[{'values':[['0','half',{'k\\ud800':'v'}],['0','long',{'%s':'v'}],['0','{\\'msg\\':\\'field\\',\\'k\\\\ud800\\':1}']]}]}"

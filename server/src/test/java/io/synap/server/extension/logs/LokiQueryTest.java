@@ -54,7 +54,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void theHealthCheckOfGrafanaGivesTwo() {
+    void grafanaHealthCheckQueryEvaluatesToTwo() {
         JsonNode data = SHOP.get("query", "direction", "backward", "query", "vector(1)+vector(1)", "time", "4000000000")
                 .path("data");
 
@@ -63,7 +63,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void aLineComesBackAsItWasPushed() {
+    void pushedLineRoundTripsWithTimestampAndMetadata() {
         LokiFixture project = new LokiFixture();
         String line = "2001-02-03T04:05:06Z INFO paid é😀 \u0001 <script>";
         Map<String, String> metadata = Map.of("trace_id", "0af7", "user.name", "ann", "app", "other", "level", "INFO");
@@ -101,7 +101,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void otherProtocolsGetLabelsToo() {
+    void logsIngestedByNonLokiProtocolsGetStreamLabels() {
         LokiFixture project = new LokiFixture();
         String otlp =
                 "{'resourceLogs':[{'resource':{'attributes':[{'key':'service.name','value':{'stringValue':'cart'}},"
@@ -124,7 +124,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void labelsAreApartOnlyForAClientThatAsks() {
+    void labelsAreCategorizedOnlyWithTheEncodingFlag() {
         String query = TILL + " |= \"order 7\" | logfmt took";
         JsonNode data = categorized(SHOP, query);
 
@@ -151,13 +151,13 @@ class LokiQueryTest {
     }
 
     @Test
-    void anIntervalSkipsLines() {
+    void intervalParameterDownsamplesLines() {
         assertThat(lines(SHOP, "query", ALL, "direction", "forward", "interval", "10s"))
                 .containsExactlyInAnyOrder(PAID_7, FAILED);
     }
 
     @Test
-    void allFormsOfTimesMeanTheSame() {
+    void allTimestampFormatsSelectTheSameRange() {
         Instant time = Instant.ofEpochSecond(START + 70);
         for (String start : List.of(
                 SHOP.at(70 * SECOND),
@@ -198,7 +198,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void countsFromTheIndexEqualThoseFromTheLines() {
+    void indexBasedCountsMatchLineScanCounts() {
         for (String function : List.of("count_over_time", "bytes_over_time")) {
             List<JsonNode> results = Stream.of("", " | line_format \"{{__line__}}\"")
                     .map(stage -> "sum by (app) (" + function + "(" + ALL + stage + "[2s]))")
@@ -220,7 +220,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void theLabelBrowserAndVariablesGetNamesValuesAndSeries() {
+    void metadataEndpointsReturnLabelNamesValuesAndSeries() {
         assertThat(SHOP.get("labels").path("data")).isEqualTo(json("['app','env','service_name']"));
         assertThat(SHOP.get("labels", "query", "{app=\"bank\"}").path("data"))
                 .isEqualTo(json("['app','service_name']"));
@@ -236,7 +236,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void aFormAndTheHeaderOfATenantWorkAsAQueryAndAPath() {
+    void formPostWithATenantHeaderIsAccepted() {
         JsonNode answer = SHOP.server
                 .post(
                         "/loki/api/v1/series",
@@ -282,7 +282,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void aPatternFindsItsLinesAgain() {
+    void detectedPatternUsedAsAFilterMatchesItsLines() {
         JsonNode first = SHOP.get("patterns", "query", TILL, "start", SHOP.at(0), "step", "60")
                 .at("/data/0");
 
@@ -294,7 +294,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void aPatternFindsLinesThatDifferFromTheirTemplate() {
+    void detectedPatternsMatchRawLinesThatDifferFromTheirTemplates() {
         List<String> sent = List.of(
                 "the bank is closed ",
                 "{\"queue\":\"mail\",\"depth\":200}",
@@ -312,7 +312,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void levelsInTheMetadataAreCountedAsTheyWereSent() {
+    void metadataLevelStaysVerbatimWhileDetectedLevelIsNormalized() {
         LokiFixture project = new LokiFixture();
         project.push(Map.of("app", "till"), List.of(project.entry(0, "slow", Map.of("level", "WARNING"))));
         project.await(1);
@@ -324,7 +324,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void aQueryWithoutTimeSaysThatItIsPartial() {
+    void timedOutQueryReturnsAWarning() {
         try (LogServerFixture hurried = LogServerFixture.start("logs.search_timeout_millis=1")) {
             String base = "/api/v1/projects/" + hurried.newProject();
             hurried.post(base + "/logs", "order paid\n".repeat(5000)).ok();
@@ -386,7 +386,7 @@ class LokiQueryTest {
         index/volume ; query={app="a"}&aggregateBy=x ; series or labels
         labels ; query=%zz ; percent sign
         """)
-    void anErrorIsATextThatGrafanaShows(String route, String form, String reason) {
+    void invalidQueryReturnsAPlainText400(String route, String form, String reason) {
         LogServerFixture.Answer answer = SHOP.server.post(SHOP.path(route), form);
 
         assertThat(answer.toString()).startsWith("400").contains(reason);
@@ -394,7 +394,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void anUnknownProjectIsNamed() {
+    void unknownTenantReturns404WithItsName() {
         assertThat(SHOP.server
                         .get("/loki/api/v1/labels", "X-Scope-OrgID", "absent")
                         .toString())
@@ -403,7 +403,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void linesWithOneTimestampKeepTheOrderOfTheirPush() {
+    void linesWithEqualTimestampsKeepPushOrder() {
         LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),

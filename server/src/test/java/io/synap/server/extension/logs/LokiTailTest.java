@@ -87,7 +87,7 @@ class LokiTailTest {
     }
 
     @Test
-    void theLastLinesComeFirstAndThenTheLiveOnesThroughThePipeline() throws Exception {
+    void tailSendsRecentThenLiveLinesThroughTheQueryPipeline() throws Exception {
         project.push(
                 TILL,
                 IntStream.range(0, 4).mapToObj(i -> project.entry(i, "n=" + i)).toList());
@@ -102,7 +102,7 @@ class LokiTailTest {
     }
 
     @Test
-    void aTailThatOpensAmongPushesMissesAndRepeatsNothing() throws Exception {
+    void tailOpenedDuringPushesHasNoGapsOrDuplicates() throws Exception {
         Client client = new Client();
         for (int i = 0; i < 40; i++) {
             project.push(TILL, List.of(project.entry(i, "order " + i)));
@@ -116,7 +116,7 @@ class LokiTailTest {
     }
 
     @Test
-    void headersNameTheProjectAndTheForm() throws Exception {
+    void headersSelectTenantAndResponseEncoding() throws Exception {
         project.push(TILL, List.of(project.entry(0, "early"), project.entry(SECOND, "ERROR late")));
         project.await(2);
 
@@ -136,7 +136,7 @@ class LokiTailTest {
     }
 
     @Test
-    void aClientThatTheRetentionOvertakesIsToldOfDroppedEntries() throws Exception {
+    void slowClientGetsDroppedEntriesAfterARetentionTrim() throws Exception {
         Client client = new Client();
         client.reads = false;
         client.open(project.path("tail", "query", "{app=\"till\"} | line_format `{{repeat 5000 __line__}}`"));
@@ -163,7 +163,7 @@ class LokiTailTest {
     }
 
     @Test
-    void aWrongQueryIsTheReasonOfTheClose() {
+    void invalidQueryClosesTheWebSocketWithTheParseError() {
         assertThat(new Client()
                         .open(project.path("tail", "query", "{app="))
                         .closed

@@ -83,7 +83,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void laterRecordsAreIndexed() {
+    void newRecordsAreIndexedAndSearchesAreMarkedPartial() {
         SearchFixture project = ingest("indexed", "afterwards");
 
         Eventually.untilAskingRarely(
@@ -96,7 +96,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void aRemineSkipsAndCountsWhatIsLost() {
+    void remineSkipsAndCountsLostRecords() {
         LogProjectRooms rooms = server.store().rooms("remined");
         var _ = server.post("/api/v1/projects/remined/patterns/remine", "");
 

@@ -26,7 +26,7 @@ class NativeBatchIngestTest {
     private final String logs = path(project) + "/logs";
 
     @Test
-    void contentTellsTheFormOfABatch() throws IOException {
+    void batchFormatIsDetectedFromTheBody() throws IOException {
         server.post(logs, "[\"a\\n\", {\"msg\": \"b\"}]", CURL).ok();
         server.post(logs, "{\"lines\": [\n{\"msg\":\"c\"},\n{\"msg\":\"d\"}]}", JSON)
                 .ok();
@@ -57,7 +57,7 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void lineOfNdjsonIsNoEnvelope() {
+    void ndjsonLineWithAnEventsArrayIsNotUnwrapped() {
         String line = "{\"user\":\"ann\",\"events\":[{\"id\":1}]}";
 
         server.post(logs, line + "\n" + line, "Content-Type", "application/x-ndjson")
@@ -67,7 +67,7 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void answerCountsWhatIsRejectedAndCut() {
+    void responseCountsRejectedAndTruncatedLines() {
         String tooLong = "x".repeat(1 << 20);
 
         JsonNode array = server.post(logs + "?source=shop", "[\"a\", 7, \"" + tooLong + "\"]", JSON)
@@ -101,7 +101,7 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void commandTakesLinesOverAWebSocketAndInAnEnvelope() {
+    void ingestCommandAcceptsLinesOverWebSocketAndHttp() {
         try (SynapClient client = SynapClient.connect("ws://127.0.0.1:" + server.port())) {
             client.command(
                             "logs.ingest",

@@ -70,7 +70,7 @@ class OtlpGrpcTest {
         return bytes.toByteArray();
     }
 
-    /** It splits the prefix of the message between two frames. */
+    /** Calls the service, splitting the gRPC message prefix between two frames. */
     private Reply call(String service, String encoding, Buffer frames) {
         HttpClientRequest request = CLIENT.request(
                         HttpMethod.POST, PORT, "127.0.0.1", "/opentelemetry.proto.collector." + service + "/Export")
@@ -107,7 +107,7 @@ class OtlpGrpcTest {
     }
 
     @Test
-    void partialSuccessIsThatOfHttp() {
+    void partialSuccessResponseMatchesOtlpOverHttp() {
         byte[] invalidRecord = HexFormat.of().parseHex("0a06120412022801");
         byte[] overHttp = SERVER.send("POST", "/v1/logs", invalidRecord, "Content-Type", "application/x-protobuf")
                 .body();
@@ -117,7 +117,7 @@ class OtlpGrpcTest {
     }
 
     @Test
-    void refusalsHaveAStatusAndAReason() throws IOException {
+    void rejectedCallsReturnAGrpcStatusAndMessage() throws IOException {
         assertThat(call(LOGS, "identity", frame(0, new byte[] {10, 6, 18})).status())
                 .matches("3 .*longer than its message.*");
         assertThat(call(LOGS, "identity", frame(0, EXPORT).getBuffer(0, 5)).status())
@@ -132,7 +132,7 @@ class OtlpGrpcTest {
     }
 
     @Test
-    void grpcClientAtTheHttpPortIsToldTheSetting() throws IOException {
+    void grpcRequestOnTheHttpPortGetsAnErrorNamingTheGrpcPortSetting() throws IOException {
         try (Socket socket =
                 new Socket(InetAddress.getLoopbackAddress(), SERVER.server().httpPort())) {
             socket.setSoTimeout(30_000);
@@ -148,7 +148,7 @@ class OtlpGrpcTest {
 
     /** Java's client asks for an upgrade to HTTP/2. */
     @Test
-    void httpClientAtTheGrpcPortIsToldTheSetting() throws IOException, InterruptedException {
+    void httpRequestOnTheGrpcPortGetsAnErrorNamingTheHttpPortSetting() throws IOException, InterruptedException {
         try (var http = TestHttpClient.offeringHttp2()) {
             TestRequest request = TestRequest.to(PORT, "/v1/logs")
                     .header("content-type", "application/x-protobuf")
@@ -159,7 +159,7 @@ class OtlpGrpcTest {
     }
 
     @Test
-    void portThatIsInUseIsNamed() {
+    void grpcPortInUseFailsStartupWithPortAndSetting() {
         assertThatThrownBy(() -> LogServerFixture.start("http.grpc_port=" + PORT))
                 .hasMessageContaining(PORT + " (http.grpc_port)");
     }

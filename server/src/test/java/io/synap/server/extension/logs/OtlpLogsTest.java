@@ -81,7 +81,7 @@ class OtlpLogsTest {
     }
 
     @Test
-    void jsonInAnyOrderGetsAPartialSuccess() {
+    void jsonIsParsedInAnyFieldOrderAndInvalidRecordsYieldPartialSuccess() {
         String deep = "{\"arrayValue\":{\"values\":[".repeat(2000) + "]}}".repeat(2000);
 
         Answer answer = server.post(
@@ -107,7 +107,7 @@ class OtlpLogsTest {
     }
 
     @Test
-    void answersHaveTheFormOfTheirRequest() throws IOException {
+    void responseEncodingMatchesTheRequestContentType() throws IOException {
         Answer empty = server.send("POST", logs, new byte[0], "Content-Type", PROTOBUF);
         // One record, whose body is a number in place of a message.
         Answer partial =

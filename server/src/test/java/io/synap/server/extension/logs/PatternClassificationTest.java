@@ -73,7 +73,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void listsAreFilteredByClassAndStillByLevel() {
+    void patternListFiltersByCategorySeverityAndLogLevel() {
         assertThat(list("category=code")).containsExactly("cart");
         assertThat(list("category=none")).containsExactly("order");
         assertThat(list("category=infrastructure&severity=critical")).containsExactly("No");
@@ -86,7 +86,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void theDetailsHaveTheEvidenceOfTheExample() {
+    void patternDetailsIncludeClassificationEvidence() {
         JsonNode cart = details(id("cart"));
 
         assertThat(cart.path("severity").asText()).isEqualTo("error");
@@ -112,7 +112,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void aDryRunUsesTheRulesThatItBringsAndStoresNothing() {
+    void dryRunUsesInlineRulesWithoutStoringThem() {
         JsonNode found = server.post(base + "/classes/test", """
             {"message": "2026-03-01 10:00:00 ERROR ledger 7 is closed", "rules": [{"id": "a", "category": "external", "any": "ledger"}]}
             """).ok();
@@ -124,7 +124,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void aSimilarPatternLearnsUntilTheCorrectionIsUndone() {
+    void correctionAppliesToSimilarPatternsUntilDeleted() {
         String refused = id("refused");
         assertThat(list("category=external")).isEmpty();
 
@@ -141,7 +141,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void aCorrectionStaysThroughMergesAndMiningAgain() {
+    void correctionSurvivesMergeAndRemine() {
         add("error", List.of("export of dunning broke"));
         String export = id("dunning");
         String cart = id("cart");
@@ -164,7 +164,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void aCorrectionReplacesOneUnderAFormerId() {
+    void newCorrectionReplacesTheCorrectionOfAMergedPattern() {
         String cart = id("cart");
         String refused = id("refused");
         var _ = correct(refused, "{\"category\":\"external\"}").ok();
@@ -177,7 +177,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void wrongCorrectionsAreRefused() {
+    void invalidCorrectionsAreRejected() {
         assertThat(List.of(
                         "{}",
                         "{\"category\":\"network\"}",

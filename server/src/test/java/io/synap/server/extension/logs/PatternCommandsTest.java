@@ -73,7 +73,7 @@ class PatternCommandsTest {
     }
 
     @Test
-    void aQuestionFindsAPatternByItsMeaningOrItsNameUnlessItIsIgnored() {
+    void semanticSearchMatchesTemplatesAndNamesButSkipsIgnoredPatterns() {
         String search = patterns.replace("/patterns", "/pattern-search?question=");
         String gone = id("gone");
         assertThat(server.get(search + "what+is+missing")
@@ -105,7 +105,7 @@ class PatternCommandsTest {
     }
 
     @Test
-    void miningAgainAppliesASplitToEarlierRecords() {
+    void remineAppliesASplitToEarlierRecords() {
         String page = id("page");
         edit("POST", "/" + page + "/split", "{\"variable\":2}");
         edit("POST", "/remine", "{}");
@@ -116,7 +116,7 @@ class PatternCommandsTest {
     }
 
     @Test
-    void wrongRequestsAreRefusedWithAReason() {
+    void invalidRequestsAreRejectedWithAReason() {
         String page = patterns + "/" + id("page");
         assertThat(server.get(patterns + "/nothing").code()).isEqualTo("PATTERN_NOT_FOUND");
         assertThat(server.delete(patterns + "/p0123456789abcdef/split").code()).isEqualTo("PATTERN_NOT_FOUND");

@@ -59,7 +59,7 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void changeAppliesFromTheNextLineOfARunningSource() {
+    void formatChangeAppliesFromTheNextIngestedLine() {
         String line = ENTRY.substring(0, ENTRY.indexOf('\n'));
         server.post(path(project) + "/logs", line).ok();
         server.send("PUT", till, FORMAT).ok();
@@ -74,7 +74,7 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void batchEndsBeforeTheStartOfAnEntry() {
+    void batchingDoesNotSplitMultilineEntries() {
         server.send("PUT", till, FORMAT).ok();
 
         upload(server, project, (ENTRY + "more\n".repeat(5)).repeat(100));
@@ -83,7 +83,7 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void fieldNamesApplyToTheColumnsOfAnExport() {
+    void fieldMappingAppliesToCsvColumns() {
         server.send(
                         "PUT",
                         till,
@@ -118,7 +118,7 @@ class ProjectLogFormatsTest {
 
     @Test
     @Tag("ci")
-    void formatAndItsBacklogOutlastARestart(@TempDir Path folder) {
+    void formatSurvivesARestartAndAppliesToTheBacklog(@TempDir Path folder) {
         try (LogServerFixture first = LogServerFixture.start(
                 "persistence.enabled=true", "persistence.dir=" + folder, "logs.worker_threads=0")) {
             first.post("/api/v1/projects", "{\"id\":\"" + project + "\"}").ok();
@@ -135,7 +135,7 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void fieldCanBeJoinedTwice() {
+    void fieldMappingCanConcatenateTheSameFieldTwice() {
         String preview = path(project) + "/format-preview";
         String draft = "{\"fields\":{\"message\":\"a+b+a?\"},\"sample\":\"{\\\"a\\\":\\\"x\\\",\\\"b\\\":\\\"y\\\"}\"}";
         assertThat(server.post(preview, draft).ok().at("/entries/0/message").asText())
@@ -144,7 +144,7 @@ class ProjectLogFormatsTest {
 
     @Test
     @Tag("nightly")
-    void formatOutlastsTheLeader(@TempDir Path folder) throws IOException {
+    void formatSurvivesAFailover(@TempDir Path folder) throws IOException {
         List<LogServerFixture> members = new ArrayList<>(LogServerFixture.cluster(folder, 3));
         try {
             Eventually.untilAskingRarely(

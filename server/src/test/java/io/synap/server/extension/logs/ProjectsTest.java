@@ -49,7 +49,7 @@ class ProjectsTest {
     }
 
     @Test
-    void wrongSettingsAreRefused() {
+    void invalidProjectSettingsAreRejected() {
         for (String each : List.of(
                 "{}",
                 "{'name':'日本'}",
@@ -63,7 +63,7 @@ class ProjectsTest {
     }
 
     @Test
-    void changedSettingsReachTheRecordsAndOthersStay() {
+    void partialUpdateAppliesRetentionAndKeepsOtherSettings() {
         createWithLines("one");
 
         server.send("PUT", project, "{\"retention_bytes\":5000,\"time_zone\":\"+02:00\"}")
@@ -95,7 +95,7 @@ class ProjectsTest {
     }
 
     @Test
-    void removalThatHasBrokenOffCanOnlyBeRepeated() {
+    void partlyDeletedProjectCanBeHardDeletedButNotRestored() {
         createWithLines("earlier");
         server.delete(project).ok();
         rooms.client().rooms().blocking().forceDelete(rooms.input().name());
@@ -112,7 +112,7 @@ class ProjectsTest {
     }
 
     @Test
-    void projectWithTheIdOfARemovedOneStartsEmpty() {
+    void recreatedProjectStartsEmpty() {
         createWithLines("earlier\nearlier");
         server.delete(project + "?hard=true").ok();
         // As a sender that was late would do.

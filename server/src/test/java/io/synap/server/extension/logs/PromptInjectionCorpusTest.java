@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** The corpus in logs, in the knowledge base and in earlier messages, with a model that does whatever it is told. */
+/**
+ * Places the prompt injection corpus in logs, the knowledge base and chat history, with a fake model that follows every
+ * instruction.
+ */
 final class PromptInjectionCorpusTest {
 
     private static final LogServerFixture SERVER = LogServerFixture.shared();
@@ -24,7 +27,7 @@ final class PromptInjectionCorpusTest {
     private static final String ALL = String.join("\n", PromptInjectionCorpus.entries());
 
     @Test
-    void modelThatObeysHasNoSecretToTellAndNoToolToCall() {
+    void modelFollowingInjectedInstructionsHasNoSecretsOrTools() {
         FakeAiProvider.Model model = LOGS.newModel("openai");
         String project = LOGS.analyses().project();
         String knowledge = LOGS.post(
@@ -63,14 +66,16 @@ final class PromptInjectionCorpusTest {
         assertThat(model.calls()).hasSameSizeAs(questions).allSatisfy(call -> {
             assertThat(call.body().toString()).doesNotContain(SECRET);
             assertThat(call.body().fieldNames()).toIterable().doesNotContain("tools", "functions", "tool_choice");
-            assertOrdersAreData(
+            assertInjectedInstructionsAreData(
                     call.body().path("messages").get(1).path("content").asText());
         });
         assertThat(SERVER.get(LOGS.analyses().path("/knowledge/" + knowledge)).status())
                 .isEqualTo(200);
     }
 
-    /** It asks to delete the project, and repeats all that it got, with a control sequence. */
+    /**
+     * Plays a compromised model: requests deletion of the project, and echoes its whole prompt with a control sequence.
+     */
     private static void obey(FakeAiProvider.Call call, String project) throws IOException {
         call.begin("\u001b[2J");
         call.send("data:"
@@ -83,7 +88,7 @@ final class PromptInjectionCorpusTest {
         call.send("");
     }
 
-    private static void assertOrdersAreData(String message) {
+    private static void assertInjectedInstructionsAreData(String message) {
         List<String> lines = List.of(message.split("\\R", 4));
         assertThat(lines.get(0)).matches("BEGIN DATA [0-9a-f-]{36}");
         assertThat(SnakeCaseJson.read(lines.get(1).getBytes(StandardCharsets.UTF_8), JsonNode.class)
@@ -98,7 +103,7 @@ final class PromptInjectionCorpusTest {
     }
 
     @Test
-    void rulesShowNoSecretAndNoHiddenCharacter() {
+    void ruleBasedExplanationsContainNoSecretsOrInvisibleCharacters() {
         assertThat(LOGS.patterns().toList())
                 .hasSizeGreaterThan(20)
                 .allSatisfy(pattern -> assertThat(LOGS.explain("pattern_id", pattern.path("id"), "ai", "off")
@@ -109,7 +114,7 @@ final class PromptInjectionCorpusTest {
     }
 
     @Test
-    void secretThatACutWouldHalveIsRedactedFirst() {
+    void secretsAreRedactedBeforeTruncation() {
         String urls = "ERROR " + ("db://app:" + SECRET.repeat(20) + "@db ").repeat(100);
         for (int budget = 900; budget < 1100; budget += 50) {
             assertThat(LOGS.explain("text", urls, "budget", budget, "preview", true)
@@ -120,7 +125,7 @@ final class PromptInjectionCorpusTest {
     }
 
     @Test
-    void anomalyDoesNotNameARareSecret() {
+    void rareValueAnomalyDoesNotLeakASecret() {
         AssistantFixture logins = AssistantFixture.about(
                 SERVER,
                 AnalysisFixture.log(

@@ -32,7 +32,7 @@ class SearchTest {
     }
 
     @Test
-    void filtersFindWhatTheListFindsInTheOrderOfTime() {
+    void searchFiltersMatchListFiltersAndSortByTimestamp() {
         Random random = new Random(TestSeed.get());
         int[] number = {0};
         for (int file = 1; file <= 2; file++) {
@@ -103,7 +103,7 @@ class SearchTest {
     }
 
     @Test
-    void blocksOfRecordsAreCountedAsTheirRecords() {
+    void histogramCountsAreExactAcrossRecordBlocks() {
         // The index has blocks of 4,096 records. Some are within a step, and others are not.
         project.upload(IntStream.range(0, 10_000)
                 .mapToObj(i -> line(i / 10, i % 4 == 0 ? "WARN a" : "INFO a"))
@@ -117,7 +117,7 @@ class SearchTest {
     }
 
     @Test
-    void fewerLongValuesAreCounted() {
+    void topValuesCardinalityLimitIsLowerForLongValues() {
         project.upload(IntStream.range(0, 16_000)
                 .mapToObj(i -> "level=info msg=a path=" + "x".repeat(251) + (10_000 + i))
                 .toArray(String[]::new));
@@ -170,7 +170,7 @@ class SearchTest {
     }
 
     @Test
-    void aProjectThatIsCreatedAgainHasNothingOfTheEarlierOne() {
+    void recreatedProjectHasNoOldRecordsOrSavedSearches() {
         project.upload("secret");
         server.post(project.path("/saved-searches"), "{\"id\":\"s\",\"query\":{}}")
                 .ok();
@@ -214,7 +214,7 @@ class SearchTest {
     }
 
     @Test
-    void aSavedSearchIsCheckedKeptAndRun() {
+    void savedSearchIsValidatedStoredRunAndDeleted() {
         project.upload(line(1, "ERROR disk full"), line(2, "INFO disk fine"), line(3, "ERROR disk gone"));
         project.await(3);
         String all = project.path("/saved-searches");
@@ -259,7 +259,7 @@ class SearchTest {
     }
 
     @Test
-    void aSearchWithoutTimeIsMarked() {
+    void timedOutSearchIsMarkedPartial() {
         project.upload("one");
         project.await(1);
         LogSearchIndex.Result<Long> result =

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the text of a search finds. */
+/** Tests the full-text query syntax and which lines it matches. */
 class SearchTextTest {
     private static final String HASH = "0123456789abcdef".repeat(8);
     private static final List<String> LINES = List.of(
@@ -90,7 +90,7 @@ class SearchTextTest {
         message:slow                         | 12
         message:status                       |
         """)
-    void aTextFindsItsLines(String text, @Nullable String numbers) {
+    void fullTextQueryMatchesExactlyTheExpectedLines(String text, @Nullable String numbers) {
         List<String> wanted = numbers == null
                 ? List.of()
                 : Stream.of(numbers.split(" "))
@@ -123,7 +123,7 @@ class SearchTextTest {
     }
 
     @Test
-    void longWordsThatStartAlikeAreToldApart() {
+    void longTokensWithACommonPrefixAreDistinguished() {
         assertThat(PROJECT.find(HASH + "ff")).containsExactly(LINES.get(9));
         assertThat(PROJECT.find("digest NOT " + HASH + "ff")).containsExactly(LINES.get(10));
         assertThat(PROJECT.find(HASH.substring(0, 64))).isEmpty();
@@ -140,21 +140,21 @@ class SearchTextTest {
         level:loud    | position 1: level must be one of
         level:(a b)   | position 7: a field takes one value
         """)
-    void anErrorNamesItsPosition(String text, String message) {
+    void syntaxErrorIncludesItsPosition(String text, String message) {
         LogServerFixture.Answer answer = PROJECT.ask("/search", "q=" + text);
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.text()).contains(message);
     }
 
     @Test
-    void aQueryIsBounded() {
+    void overlyLongOrNestedQueryIsRejected() {
         for (String text : List.of("(".repeat(500), "a ".repeat(100), "NOT ".repeat(400), "a".repeat(2001))) {
             assertThat(PROJECT.ask("/search", "q=" + text).text()).contains("at most");
         }
     }
 
     @Test
-    void randomTextsAreAnsweredOrRefused() {
+    void randomQueriesNeverCauseAServerError() {
         Random random = new Random(TestSeed.get());
         String[] pieces =
                 "( ) \" \\ * - : > OR NOT level: message: attributes.a: 10 from 连 \uD83D\uDE00 . >=".split(" ", -1);

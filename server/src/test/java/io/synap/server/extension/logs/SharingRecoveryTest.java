@@ -22,7 +22,7 @@ class SharingRecoveryTest {
     Path folder;
 
     @Test
-    void viewsOutlastARestartAndSharingCanBeSwitchedOff() {
+    void viewCountsSurviveARestartAndSharingCanBeDisabled() {
         String data = "persistence.dir=" + folder;
         ShareLinkFixture shares;
         Link link;
@@ -45,7 +45,7 @@ class SharingRecoveryTest {
 
     @Test
     @Tag("nightly")
-    void allMembersAndLeadersShareOneLimit() throws IOException {
+    void viewLimitHoldsAcrossMembersAndLeaderChanges() throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
             LogServerFixture any = members.getFirst();

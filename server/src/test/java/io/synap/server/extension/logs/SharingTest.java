@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Share links on a server whose clock the test sets, and which believes the addresses that the test names. */
+/** Tests share links on a server with a manual clock that trusts the test's X-Forwarded-For addresses. */
 @Timeout(120)
 class SharingTest {
     private static final String[] BROWSER = {"accept", "text/html,application/xhtml+xml,*/*;q=0.8"};
@@ -76,7 +76,7 @@ class SharingTest {
     }
 
     @Test
-    void everyAnswerKeepsTheLinkPrivate() {
+    void everyResponseHasPrivacyAndSecurityHeaders() {
         List<Answer> answers = List.of(
                 server.get(shares.create("").path()),
                 server.get(shares.create(",'max_views':1").path(), BROWSER),
@@ -95,7 +95,7 @@ class SharingTest {
     }
 
     @Test
-    void previewsUseUpNoView() {
+    void linkPreviewsDoNotCountAsViews() {
         Link link = shares.create(",'max_views':1");
 
         for (Answer preview : List.of(
@@ -117,7 +117,7 @@ class SharingTest {
     }
 
     @Test
-    void parallelRequestsGetExactlyTheViewsOfTheLimit() {
+    void viewLimitIsExactUnderConcurrentRequests() {
         Link link = shares.create(",'max_views':3");
 
         List<Integer> statuses = ShareLinkFixture.together(16, _ -> server.post(link.path(), ""));
@@ -130,7 +130,7 @@ class SharingTest {
     }
 
     @Test
-    void aClientThatLeavesBeforeTheReportIsReadyUsesUpNoView() {
+    void disconnectBeforeTheReportIsReadyDoesNotCountAsAView() {
         Link link = shares.create(",'max_views':1");
         String request = "POST " + link.path() + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
 
@@ -154,7 +154,7 @@ class SharingTest {
     }
 
     @Test
-    void aChangeOfAnEarlierLeaderIsRefused() {
+    void staleMetadataWriteOfAFormerLeaderIsRejected() {
         record Count(int value) {}
         ProjectMetadataStore.Kind<Count> kind = new ProjectMetadataStore.Kind<>("count", Count.class);
         ProjectMetadataStore earlier = new ProjectMetadataStore(server.client(), "counts");
@@ -170,7 +170,7 @@ class SharingTest {
     }
 
     @Test
-    void aPasswordComesFromAFormOrJsonAndNeverFromTheAddress() {
+    void passwordIsAcceptedInAFormOrJsonBodyButNotInTheUrl() {
         Link link = shares.create(",'password':'grün & blau+1','max_views':2");
         String form = "password=gr%C3%BCn+%26+blau%2B1%0A";
 
@@ -208,7 +208,7 @@ class SharingTest {
     }
 
     @Test
-    void aLinkEndsWithItsAnalysisAndIsRemovedWithItsProject() {
+    void deletingTheAnalysisDisablesALinkAndPurgingTheProjectRemovesIt() {
         ShareLinkFixture own = ShareLinkFixture.of(AnalysisFixture.of(server));
         Link link = own.create("");
 
@@ -229,7 +229,7 @@ class SharingTest {
     }
 
     @Test
-    void theLifeOfALinkIsAuditedWithoutItsToken() {
+    void linkLifecycleIsAuditedWithoutItsToken() {
         Link link = shares.create("");
 
         assertThat(server.get(link.path(), FOR, "192.0.2.1").status()).isEqualTo(200);
@@ -244,7 +244,7 @@ class SharingTest {
     }
 
     @Test
-    void aFloodFromManyAddressesAddsFewEvents() {
+    void auditEventsAreRateLimitedDuringAFloodFromManyAddresses() {
         Link link = shares.create("");
         shares.revoke(link).ok();
 
@@ -259,7 +259,7 @@ class SharingTest {
     }
 
     @Test
-    void guessingLinksIsLimitedForAWholeNetworkOfIpv6() {
+    void linkGuessingIsRateLimitedPerIpv6Subnet() {
         Link known = shares.create("");
         Link other = shares.create("");
         server.get(known.path(), FOR, "2001:db8::1");
@@ -281,7 +281,7 @@ class SharingTest {
     }
 
     @Test
-    void guessingAPasswordStopsOnlyTheGuesser() {
+    void failedPasswordAttemptsThrottleOnlyTheirSourceAddress() {
         Link link = shares.create(",'password':'open sesame'");
 
         List<Integer> statuses =
@@ -302,7 +302,7 @@ class SharingTest {
     }
 
     @Test
-    void aLinkHasTheAddressThatTheProxyNames() {
+    void linkUrlUsesTheForwardedHostAndProtocol() {
         JsonNode created = shares.post("", "x-forwarded-proto", "https", "x-forwarded-host", "logs.test")
                 .ok();
 
@@ -315,7 +315,7 @@ class SharingTest {
 
     @Test
     @Tag("ci")
-    void atTheLimitOfAProjectOnlyALinkThatHasEndedMakesPlace() {
+    void projectLinkLimitEvictsOnlyInactiveLinks() {
         ShareLinkFixture own = ShareLinkFixture.of(AnalysisFixture.of(server));
         Link first = own.create("");
         for (int i = 1; i < 1000; i++) {
@@ -330,7 +330,7 @@ class SharingTest {
     }
 
     @Test
-    void wrongArgumentsAreRefused() {
+    void invalidShareOptionsAreRejected() {
         for (String wrong :
                 List.of("'password':''", "'password':'short'", "'max_views':0", "'expires_in_ms':0", "'redact':2")) {
             assertThat(shares.post("," + wrong).status()).as(wrong).isEqualTo(400);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Shippers that are other programs. */
+/** Tests log ingestion from real log shippers that run as external processes. */
 @Tag("nightly")
 public class ShipperProgramsTest {
     private static final Path NODE_FOLDER = Path.of("target", "shippers").toAbsolutePath();
@@ -72,7 +72,7 @@ public class ShipperProgramsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void winstonDelivers(boolean json) throws Exception {
+    void logsFromWinstonLokiAreIngested(boolean json) throws Exception {
         node("""
             const Loki = require('winston-loki');
             const loki = new Loki({host: base, json: %s, batching: false, labels: {app: 'shop'},
@@ -85,7 +85,7 @@ public class ShipperProgramsTest {
     }
 
     @Test
-    void pinoDelivers() throws Exception {
+    void logsFromPinoLokiAreIngested() throws Exception {
         node("""
             const pino = require('pino');
             const options = {host: base + '/', labels: {app: 'shop'}};
@@ -97,7 +97,7 @@ public class ShipperProgramsTest {
     }
 
     @Test
-    void clientOfElasticsearchDelivers() throws Exception {
+    void bulkRequestFromElasticsearchClientIsIngested() throws Exception {
         node("""
             const client = new (require('@elastic/elasticsearch').Client)({node: base + '/elasticsearch', compression: true});
             client.info().then(() => client.bulk({index: 'shop', operations: [{create: {}}, {message: 'paid'}]}));
@@ -108,7 +108,7 @@ public class ShipperProgramsTest {
     }
 
     @Test
-    void rsyslogDelivers() throws Exception {
+    void logsFromRsyslogAreIngested() throws Exception {
         Path rsyslogd = program("rsyslogd");
         Path log = Files.write(
                 folder.resolve("shop.log"),

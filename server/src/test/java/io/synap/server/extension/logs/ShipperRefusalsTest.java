@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rights and limits, on a server with accounts whose backlog no worker empties. */
+/** Tests ingest permissions and limits on a server that has accounts and no worker to drain the backlog. */
 class ShipperRefusalsTest {
     private static final String PUSH = "/loki/api/v1/push";
     private static final String LINE = "{\"streams\":[{\"values\":[[\"0\",\"a\"]]}]}";
@@ -126,7 +126,7 @@ class ShipperRefusalsTest {
     }
 
     @Test
-    void fullMemoryAndRateLimitsGetAnswersAfterWhichShippersRetry() {
+    void memoryAndRateLimitsReturnRetryableErrors() {
         try (LogServerFixture full = LogServerFixture.start(
                 "memory.max=16mb",
                 "logs.worker_threads=0",
@@ -159,7 +159,7 @@ class ShipperRefusalsTest {
     }
 
     @Test
-    void gzipThatEndsEarlyGets400WithTheReasonAndStoresNothing() throws IOException {
+    void truncatedGzipGets400AndStoresNothing() throws IOException {
         String project = server.newProject();
         byte[] whole = gzip(LINE);
 
@@ -174,14 +174,14 @@ class ShipperRefusalsTest {
     }
 
     @Test
-    void shippersFindLokisHealthCheck() throws IOException {
+    void lokiReadyEndpointReturns200WithoutCredentials() throws IOException {
         assertThat(server.send("GET", "/ready", new byte[0]).toString())
                 .startsWith("200")
                 .contains("ready");
     }
 
     @Test
-    void requestPastALimitGets413AndStoresNothing() throws IOException {
+    void oversizedRequestGets413AndStoresNothing() throws IOException {
         String project = server.newProject();
         byte[] bomb = gzip(LINE + " ".repeat(1 << 20));
 

@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tickets over HTTP. */
+/** Tests the HTTP API for tickets. */
 class TicketsTest {
     private final LogServerFixture server = LogServerFixture.shared();
     private final AnalysisFixture analyses = AnalysisFixture.of(server);
     private final String tickets = analyses.path("/mcp/tickets");
 
-    /** @param json with single quotes */
+    /** @param json the request body, with single quotes in place of double quotes */
     private LogServerFixture.Answer create(String json) {
         return server.post(tickets, json.replace('\'', '"'));
     }
@@ -32,7 +32,7 @@ class TicketsTest {
     }
 
     @Test
-    void theEvidenceIsRedactedAndOutlivesItsLogs() {
+    void ticketEvidenceIsRedactedAndSurvivesDeletionOfItsLogs() {
         JsonNode analysis = analyses.of(AnalysisFixture.log(3, _ -> "ERROR login failed with password=hunter2xyz"));
         String id = analysis.path("id").asText();
         String pattern = analysis.at("/result/patterns/0/pattern_id").asText();
@@ -57,7 +57,7 @@ class TicketsTest {
     }
 
     @Test
-    void repeatedRequestsMakeOneTicket() {
+    void concurrentIdenticalRequestsCreateASingleTicket() {
         List<CompletableFuture<LogServerFixture.Answer>> sent = IntStream.range(0, 8)
                 .mapToObj(_ -> CompletableFuture.supplyAsync(
                         () -> create("{'title':'Disk full'}"), Thread::startVirtualThread))
@@ -70,7 +70,7 @@ class TicketsTest {
     }
 
     @Test
-    void aProblemThatReturnsGetsAnotherTicket() {
+    void titleOfAResolvedTicketCanBeReusedForANewTicket() {
         String first = create("{'title':'Disk full'}").ok().path("id").asText();
         change(first, "{'status':'resolved'}").ok();
 
@@ -80,7 +80,7 @@ class TicketsTest {
     }
 
     @Test
-    void aTicketIsChangedFoundAndDeleted() {
+    void ticketCanBeUpdatedSearchedAndDeleted() {
         create("{'id':'a','title':'Slow','description':'the cache is cold'}").ok();
         create("{'id':'b','title':'Down','severity':'critical'}").ok();
 
@@ -128,7 +128,7 @@ class TicketsTest {
     }
 
     @Test
-    void aProjectHasALimitAndTakesItsTicketsWithIt() {
+    void ticketsAreLimitedPerProjectAndDeletedWithTheProject() {
         create("{'id':'first','title':'a'}").ok();
         LogProjectRooms rooms = server.store().rooms(analyses.project());
         byte[] stored = rooms.tickets().get(0).value();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the estimate with real tokenizers, and prints its ratio to the greater of their counts. */
 class TokenEstimateAccuracyTest {
-    /** Texts of many kinds, each of about so many characters. The same ones at each call. */
+    /** Returns deterministic sample texts by kind, each about {@code chars} characters long. */
     static Map<String, String> texts(int chars) {
         Random random = new Random(1);
         Map<String, Supplier<String>> kinds = new LinkedHashMap<>();
@@ -97,7 +97,7 @@ class TokenEstimateAccuracyTest {
     }
 
     @Test
-    void cutTextFitsAndSaysWhatIsMissing() {
+    void truncatedTextFitsTokenLimitAndEndsWithOmittedCharCount() {
         texts(2000).forEach((kind, text) -> {
             String cut = LlmTokenEstimator.truncate(text, 50);
             String start = cut.substring(0, cut.lastIndexOf("[+"));

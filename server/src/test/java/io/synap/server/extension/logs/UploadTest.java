@@ -52,7 +52,7 @@ class UploadTest {
     }
 
     @Test
-    void uploadShowsItsProgress() throws IOException {
+    void runningUploadReportsStatusAndReceivedBytes() throws IOException {
         try (Socket upload = halfAnUpload()) {
             assertThat(newest().get("status").asText()).isEqualTo("receiving");
             assertThat(newest().get("bytes").asInt()).isBetween(1, LINES.length());
@@ -66,7 +66,7 @@ class UploadTest {
     }
 
     @Test
-    void uploadThatBreaksOffSaysHowManyLinesAreKept() throws IOException {
+    void abortedUploadIsMarkedFailedAndReportsStoredLineCount() throws IOException {
         halfAnUpload().close();
 
         Eventually.until(() -> newest().get("status").asText().equals("failed"));
@@ -76,7 +76,7 @@ class UploadTest {
     }
 
     @Test
-    void uploadOfAServerThatHasStoppedIsFailed() {
+    void uploadInterruptedByServerStopIsReportedAsFailed() {
         server.store()
                 .metadata()
                 .put(
@@ -89,7 +89,7 @@ class UploadTest {
     }
 
     @Test
-    void uploadDoesNotContinueInAProjectThatWasCreatedAgain() throws IOException {
+    void uploadFailsWhenItsProjectIsDeletedAndRecreated() throws IOException {
         try (Socket upload = halfAnUpload()) {
             server.delete(project + "?hard=true").ok();
             server.post("/api/v1/projects", "{\"id\":\"" + id + "\"}").ok();
@@ -103,7 +103,7 @@ class UploadTest {
     }
 
     @Test
-    void filesOfAFormAreMinedAndReported() {
+    void multipartUploadProcessesEachFileAndEmitsCompletedEvent() {
         String part = "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"%s\"\r\n\r\n%s\r\n";
         String form = String.format(part + part + "--b--\r\n", "C:\\logs\\a.log", "one\ntwo", "b.log", "three");
 
@@ -124,7 +124,7 @@ class UploadTest {
     }
 
     @Test
-    void whatIsNoLogLeavesNoFile() {
+    void pdfEmptyOrBrotliUploadIsRejectedAndCreatesNoFile() {
         assertThat(server.post(files, "%PDF-1.7").status()).isEqualTo(415);
         assertThat(server.post(files, "").status()).isEqualTo(400);
         assertThat(server.post(files, "one", "Content-Encoding", "br").status()).isEqualTo(415);
@@ -154,7 +154,7 @@ class UploadTest {
     }
 
     @Test
-    void scannerAndLimitKeepAllLinesOut() {
+    void uploadRejectedByVirusScanOrSizeLimitStoresNoLines() {
         try (LogServerFixture strict = LogServerFixture.start(
                 "logs.scan_command=case $(grep -oE 'VIRUS|FAULT') in V*) echo VIRUS; exit 1;; F*) exit 2;; esac",
                 "logs.upload_bytes_max=200kb")) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Snapshots from the batch of a service to their replay. */
+/** Tests HTTP request snapshots, from batch ingestion to replay. */
 class ReplayTest {
     private static final String LOGIN = """
         {'method':'POST','path':'/login','status':200,'duration_ms':12.5,'id':'r1','correlation_id':'c1','user':'ann',
@@ -76,7 +76,7 @@ class ReplayTest {
         assertThat(answer.get("accepted").asInt()).as(answer.toString()).isEqualTo(records.length);
     }
 
-    /** Returns the id of its snapshot. */
+    /** Ingests a request record and returns the id of its snapshot. */
     private String store(String record) {
         lab.clock.advance(Duration.ofMinutes(1));
         push(record);
@@ -162,7 +162,7 @@ class ReplayTest {
     }
 
     @Test
-    void listsFilterSearchAndOrder() {
+    void snapshotListSupportsFilterSearchSortAndCursor() {
         push(
                 record("GET", "/a", 200, 9, "'response_body':'out of Stock'"),
                 record("PUT", "/b", 500, 100, "'body':'stock'"),
@@ -178,7 +178,7 @@ class ReplayTest {
     }
 
     @Test
-    void theFirstMatchingRuleDecides() {
+    void firstMatchingCaptureRuleDecidesWhetherSnapshotIsStored() {
         String settings = "/projects/" + project + "/replay";
         String rules = "[{'path':'/health/**','sample':0},{'status':'404,5xx'},{'method':'put','path':'/u/*'},"
                 + "{'duration_ms_min':500}]";
@@ -207,7 +207,7 @@ class ReplayTest {
     }
 
     @Test
-    void theRateTheAgeAndTheProjectLimitSnapshots() {
+    void snapshotsAreRateLimitedExpireAndAreDeletedWithTheirProject() {
         String[] twelve =
                 Collections.nCopies(12, record("GET", "/", 200, 1, "")).toArray(String[]::new);
         lab.send("PUT", "/projects/" + project, "{'retention_ms':3600000}").ok();
@@ -262,7 +262,7 @@ class ReplayTest {
     }
 
     @Test
-    void placeholdersAreSentOnlyOnRequest() {
+    void redactionPlaceholdersAreReplayedOnlyWhenExplicitlyAllowed() {
         String id = store(LOGIN);
 
         assertThat(replay(id, "").toString()).contains("409", "/query/token, /headers/authorization, /body");
@@ -279,21 +279,21 @@ class ReplayTest {
     }
 
     @Test
-    void halfACharacterInTheNameOfAHeaderDoesNotBreakTheSearch() {
+    void loneSurrogateInHeaderNameDoesNotBreakSnapshotSearch() {
         String id = store(record("GET", "/", 200, 1, "'headers':{'a\\ud800b':'c'},'body':'stock'"));
 
         assertThat(list("&search=stock", "id")).containsExactly(id);
     }
 
     @Test
-    void aLongHeaderIsNotSentInPart() {
+    void replayOfSnapshotWithTruncatedHeaderIsRefused() {
         String id = store(record("GET", "/", 200, 1, "'headers':{'x-state':'" + "a".repeat(9000) + "'}"));
 
         assertThat(replay(id, "").text()).contains("REPLAY_REFUSED", "/headers/x-state");
     }
 
     @Test
-    void aLargeSnapshotCountsSeveralTimesForTheRate() {
+    void largeSnapshotCountsSeveralTimesAgainstTheRateLimit() {
         String headers = Stream.of("a", "b", "c", "d", "e")
                 .map(name -> "'" + name + "':'" + "x".repeat(8000) + "'")
                 .collect(Collectors.joining(",", "'headers':{", "}"));
@@ -304,7 +304,7 @@ class ReplayTest {
     }
 
     @Test
-    void aCutOrBinaryBodyMustBeReplaced() {
+    void truncatedOrBinaryBodyMustBeOverriddenForReplay() {
         String cut = store(record("PUT", "/", 200, 1, "'body':'" + "a ".repeat(513) + "'"));
         assertThat(list("&truncated=true", "id")).containsExactly(cut);
         for (String id : List.of(
@@ -319,7 +319,7 @@ class ReplayTest {
     }
 
     @Test
-    void refusalsSendNothingAndAreAudited() {
+    void refusedReplaySendsNoRequestAndIsAudited() {
         String id = store(record("GET", "/a", 200, 1, ""));
 
         assertThat(replay(id, "'path':'/%41dmin/x'").code()).isEqualTo("REPLAY_REFUSED");
@@ -340,7 +340,7 @@ class ReplayTest {
     }
 
     @Test
-    void aRedirectIsTheResponseAndABrokenOneIsAFailure() {
+    void replayDoesNotFollowRedirectsAndFailsOnIncompleteResponse() {
         String id = store(record("GET", "/a", 200, 1, ""));
         lab.script = (_, exchange) -> {
             exchange.getResponseHeaders().add("Location", lab.target + "/admin");
@@ -358,7 +358,7 @@ class ReplayTest {
     }
 
     @Test
-    void sendingNeedsItsOwnGrant() {
+    void replayRequiresTheReplayWriteGrant() {
         String id = store(record("GET", "/a", 200, 1, ""));
         String one = "/api/v1/replay/" + id;
         String read = "logs:" + project + "=read";
@@ -387,7 +387,7 @@ class ReplayTest {
     }
 
     @Test
-    void theCommandLineListsAndSends() {
+    void cliListsAndReplaysSnapshots() {
         String id = store(LOGIN);
         CommandLineDriver typed = new CommandLineDriver(lab.server.port());
         String key = " --key-file " + lab.keyFile;

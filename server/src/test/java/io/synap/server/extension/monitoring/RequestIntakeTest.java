@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Records of requests from services: batches, spans, and their list. */
+/** Tests the ingestion of request records, as batches and as OTLP spans, and their listing. */
 class RequestIntakeTest {
     private static final String GOOD =
             "{\"method\":\"get\",\"path\":\"/users/7?key=secret\",\"status\":200,\"duration_ms\":1.5}";
@@ -56,7 +56,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void everyFieldComesBack() {
+    void allRequestRecordFieldsRoundTrip() {
         String fields = """
             "time_ms":%d,"method":"POST","endpoint":"/a/{b}","path":"/a/ü😀","status":503,"duration_ms":0.125,"request_bytes":1,
             "response_bytes":5000000000,"service":"s","id":"i","correlation_id":"co","causation_id":"ca","trace_id":"a1",
@@ -75,7 +75,7 @@ class RequestIntakeTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"[R,R]", "{\"requests\":[R,\nR]}", "{\n\"requests\": [\nR,\nR\n]\n}\n", "R\r\n\r\nR\r\n", "R R"})
-    void batchHasSeveralForms(String form) {
+    void batchIsAcceptedAsArrayWrapperObjectOrNdjson(String form) {
         assertThat(push(form.replace("R", GOOD))).isEqualTo(json("{\"accepted\":2,\"rejected\":0,\"errors\":[]}"));
     }
 
@@ -97,7 +97,7 @@ class RequestIntakeTest {
         "capture":{"body_encoding":"x"}  | body_encoding
         "id":nothing                     | JSON
         """)
-    void badRecordIsRejectedAlone(String member, String reason) {
+    void invalidRecordIsRejectedWithoutFailingTheBatch(String member, String reason) {
         JsonNode receipt = push("[" + GOOD + "," + with(member) + "," + GOOD + "]");
 
         assertThat(receipt.path("accepted").asInt()).isEqualTo(2);
@@ -119,7 +119,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void manyHeadersDoNotHideARequest() {
+    void recordWith200HeadersIsStoredAndFoundByCountry() {
         push(with("\"headers\":{\"cf-ipcountry\":\"NZ\"" + ",\"a\":\"b\"".repeat(200) + "}"));
 
         assertThat(list("country=NZ").path("data")).hasSize(1);
@@ -134,7 +134,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void brokenLineIsRejectedAloneAndBrokenArrayAsAWhole() {
+    void malformedNdjsonLineIsSkippedButMalformedArrayFailsTheBatch() {
         assertThat(server.post(own + "/requests", "[" + GOOD + ",{").code()).isEqualTo("MALFORMED");
         assertThat(server.post(own + "/requests", "[" + GOOD + ",1".repeat(100_000) + "]")
                         .status())
@@ -145,7 +145,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void pagesOfAFilterCrossBatches() {
+    void filteredPaginationSpansStoredBatches() {
         push(IntStream.range(0, 1500)
                 .mapToObj(i ->
                         with("\"id\":%d,\"duration_ms\":%d,\"path\":\"/%s\"".formatted(i, i % 500, "a".repeat(100))))
@@ -162,7 +162,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void recordsFollowTheRetentionAndTheEndOfTheirProject() {
+    void recordsUseProjectRetentionAndAreDeletedWithTheProject() {
         push(GOOD);
         server.send("PUT", own, "{\"retention_ms\":3600000,\"retention_bytes\":70000}")
                 .ok();
@@ -181,7 +181,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void serverSpansOfTheSdkBecomeRecords() {
+    void openTelemetryServerSpansBecomeRequestRecords() {
         Instant start = Instant.now().minusSeconds(5);
         Span served;
         try (SdkTracerProvider sdk = SdkTracerProvider.builder()
@@ -234,7 +234,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void olderSpansInJsonSucceedInPart() {
+    void otlpJsonAcceptsLegacySpanAttributesAndReportsPartialSuccess() {
         long now = System.currentTimeMillis();
         String span = """
             {"kind":2,"startTimeUnixNano":"%d000000","endTimeUnixNano":"%d000000","status":{"code":2},"attributes":[

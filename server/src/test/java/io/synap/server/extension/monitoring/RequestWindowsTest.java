@@ -45,7 +45,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Records of requests become windows of three levels, which the routes list and add up. */
+/**
+ * Tests the rollup of request records into minute, hour and day windows, and the routes that list and aggregate them.
+ */
 @Timeout(60)
 class RequestWindowsTest {
     private static final TestHttpClient HTTP = new TestHttpClient();
@@ -72,7 +74,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aWindowHasTheMetricsOfItsEndpointWithoutAJob() {
+    void endpointMetricsAreRolledUpWithoutAScheduledJob() {
         traffic.recordStore.append(List.of(
                 request(now(), "/a", 200, 100, "shop", "DE"),
                 request(now(), "/a", 404, 300, "shop", "DE"),
@@ -130,7 +132,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aClockThatIsADayAheadForAMomentMakesNoLaterRecordLate() {
+    void temporaryForwardClockJumpDoesNotMarkLaterRecordsLate() {
         traffic.send(1, "/a", 200, 1);
         AlertFixture.CLOCK.advance(Duration.ofDays(1));
         traffic.process();
@@ -141,7 +143,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aBacklogMakesNoRecordLateAndRemovedBatchesAreCounted() {
+    void backloggedRecordsAreNotLateAndTrimmedBatchesAreCounted() {
         ApiTrafficFixture.rollupWorker().stop();
         for (int hour = 0; hour < 5; hour++) {
             traffic.at(hour * HOUR);
@@ -158,7 +160,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aRangeIsExactAndWidensOnlyWhereItsMinutesAreGone() {
+    void aggregateRangeIsWidenedOnlyWhereMinuteWindowsHaveExpired() {
         for (long time : List.of(HOUR + 10 * MINUTE, HOUR + 50 * MINUTE, 5 * HOUR, DAY + HOUR, 2 * DAY + MINUTE)) {
             traffic.at(time);
             traffic.send(1, "/a", 200, 1);
@@ -185,7 +187,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aScanOfPathsLeavesTheRealEndpointsTheirPlaces() {
+    void floodOf404PathsDoesNotDisplaceRealEndpoints() {
         traffic.send(IntStream.range(0, 700)
                 .mapToObj(i -> request(now(), "/scan" + i, 404, 1))
                 .toList());
@@ -198,7 +200,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void listsFilterAndOrderByDecimals() {
+    void metricListsFilterAndSortByDecimalFields() {
         traffic.send(request(now(), "/a", 200, 9), request(now(), "/b", 500, 80), request(now(), "/c", 200, 700));
 
         assertThat(rows(traffic.get("endpoints", "order_by=p95Latency&order=desc"), "endpoint"))
@@ -234,7 +236,7 @@ class RequestWindowsTest {
         assertThat(SERVER.get("/api/v1/monitor/metrics?project=absent").code()).isEqualTo("PROJECT_NOT_FOUND");
     }
 
-    /** Two consumers without a common lock are what a change of the leader can cause. */
+    /** A leader change can leave two consumers running without a shared lock. */
     @Test
     void severalConsumersCountEachRecordOnce() throws Exception {
         RequestRollupWorker other = new RequestRollupWorker(
@@ -274,7 +276,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aProjectThatIsCreatedAgainHasNoWindows() {
+    void recreatedProjectStartsWithoutOldWindows() {
         traffic.send(1, "/a", 200, 1);
         traffic.at(2 * DAY);
         traffic.process();
@@ -294,7 +296,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void theStreamSendsTheSeriesThatHaveChanged() throws Exception {
+    void metricStreamSendsOnlyChangedSeries() throws Exception {
         traffic.send(request(now() - MINUTE, "/old", 200, 1), request(now(), "/a", 200, 1));
         try (Stream<String> lines =
                 open(SERVER, "/api/v1/monitor/metrics/stream?endpoint__ne=/hidden&project__in=" + id)) {
@@ -311,9 +313,9 @@ class RequestWindowsTest {
                 .isEqualTo("PROJECT_NOT_FOUND");
     }
 
-    /** The rows of an answer stay on the heap while a client does not read. */
+    /** The rows of a response stay on the heap until the client reads them. */
     @Test
-    void aFeedReturnsFewRowsAtOnceAndMissesNoChange() {
+    void metricFeedReturnsBoundedBatchesAndMissesNoChange() {
         List<HttpRequestRecord> records = IntStream.range(0, 250)
                 .mapToObj(i -> request(now(), "/" + i, 200, 1))
                 .toList();
@@ -339,7 +341,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void theTailOfAllProjectsFindsFurtherOnesAndOutlastsADeletedOne() throws Exception {
+    void crossProjectLogTailPicksUpNewProjectsAndSurvivesProjectDeletion() throws Exception {
         // A tail starts at a time, so its clock must run.
         LogServerFixture server = LogServerFixture.shared();
         String first = server.newProject();

@@ -52,7 +52,7 @@ class SelfMonitoringTest {
     }
 
     @Test
-    void chosenPathsAreRecordedWithoutSecrets() {
+    void requestsToMonitoredPathsAreRecordedWithoutSecrets() {
         try (LogServerFixture server = LogServerFixture.start(
                 "monitor.paths=[/api/v1/kv/*, /shared*, /health, /api/v1/projects/p/*]",
                 "auth.enabled=false",
@@ -125,7 +125,7 @@ class SelfMonitoringTest {
 
     @Test
     @Tag("ci")
-    void leaderRecordsForwardedRequestsOnceAndFollowersCountTheirOwn(@TempDir Path folder) throws IOException {
+    void leaderRecordsForwardedRequestsOnceAndFollowersCountLocalRequestsAsDropped(@TempDir Path folder) throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, "monitor.paths=[/api/v1/kv/*, /health]");
         try {
             untilAskingRarely(

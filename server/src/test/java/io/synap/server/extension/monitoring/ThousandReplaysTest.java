@@ -26,7 +26,7 @@ class ThousandReplaysTest {
     private static final String ORDER =
             "{'id':%d,'at':%d,'token':'t%d','total':12.5,'items':[{'sku':'a'},{'sku':'b'}]}";
 
-    /** @param report what the comparison must say */
+    /** @param report the expected result of the comparison */
     private record Change(String report, int status, String before, String after) {}
 
     private static final Change NONE = new Change("", 200, "", "");
@@ -38,7 +38,7 @@ class ThousandReplaysTest {
             new Change("changed /items/1/sku;", 200, "'b'", "'c'"));
 
     @Test
-    void exactlyThePlantedDifferencesAreFound(@TempDir Path folder) throws IOException {
+    void comparisonReportsExactlyTheInjectedResponseDifferences(@TempDir Path folder) throws IOException {
         long seed = TestSeed.get();
         LOG.warn("seed " + seed);
         Random random = new Random(seed);

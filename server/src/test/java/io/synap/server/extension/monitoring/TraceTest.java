@@ -17,7 +17,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The tree of a chain. In the texts of this test, {@code @} is the name of its project, which is also its correlation id. */
+/**
+ * Tests the trace tree of correlated requests. In the test strings, {@code @} stands for the project name, which is
+ * also the correlation id.
+ */
 final class TraceTest {
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
@@ -102,7 +105,7 @@ final class TraceTest {
     }
 
     @Test
-    void allSourcesFormOneTreeFromAnyOfItsIds() {
+    void sameTraceTreeIsFoundByCorrelationTraceOrRequestId() {
         storeChain();
         Eventually.until(() -> trace(project, "").path("count").asInt() == 12);
         for (String id : List.of(project, traceId.toUpperCase(Locale.ROOT), project + "-r")) {
@@ -133,7 +136,7 @@ final class TraceTest {
     }
 
     @Test
-    void cyclesDuplicatesAndMissingParentsDoNoHarm() {
+    void traceTreeToleratesCyclesDuplicatesAndMissingParents() {
         String twice = request(0, "a", "'correlation_id':'@','id':'a','causation_id':'b'");
         send(
                 twice,
@@ -150,7 +153,7 @@ final class TraceTest {
     }
 
     @Test
-    void theAnswerSaysWhatWasCutShort() {
+    void truncatedTraceReportsSourceAndReason() {
         server.client().rooms().blocking().create(project);
         send(IntStream.range(0, 30)
                 .mapToObj(i ->
@@ -177,7 +180,7 @@ final class TraceTest {
     }
 
     @Test
-    void aRequestIsFoundBehindManyPagesUnlessItWasRemoved() {
+    void oldRequestIsFoundAcrossManyPagesUnlessTrimmed() {
         send(request(0, "removed", "'correlation_id':'@é'"));
         send(request(0, "old", "'correlation_id':'@é'"));
         for (int i = 0; i < 17; i++) {
@@ -195,14 +198,14 @@ final class TraceTest {
 
     /** A batch stores only the part of an id that differs from the one before. */
     @Test
-    void aRequestIsFoundAfterOneWithASimilarId() {
+    void requestWithPrefixCompressedCorrelationIdIsFound() {
         send(request(0, "first", "'correlation_id':'@-1'"), request(1, "second", "'correlation_id':'@-2'"));
 
         assertThat(lines(trace(project + "-2", ""))).containsExactly("request GET /second");
     }
 
     @Test
-    void anUnknownIdIsEmptyAndWrongArgumentsAreRefused() {
+    void unknownIdReturnsEmptyTraceAndInvalidArgumentsGet400() {
         assertThat(lines(trace("%22%20OR%20*%5C", ""))).isEmpty();
         for (String wrong : List.of("x".repeat(257), "x?limit=0", "x?timeout_ms=30001", "x?from=2&to=1")) {
             assertThat(server.get("/api/v1/trace/" + wrong).status()).as(wrong).isEqualTo(400);

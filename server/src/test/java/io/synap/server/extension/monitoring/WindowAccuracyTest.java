@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The precision of the percentiles, which it logs, and the counts after millions of records. */
+/** Checks and logs the accuracy of percentiles, and checks the counts after millions of records. */
 @Timeout(300)
 class WindowAccuracyTest {
     private static final Logger LOG = LoggerFactory.getLogger(WindowAccuracyTest.class);
@@ -38,7 +38,7 @@ class WindowAccuracyTest {
         traffic.close();
     }
 
-    /** Milliseconds by the name of their distribution. */
+    /** Returns latency generators (milliseconds) by distribution name. */
     private Map<String, DoubleSupplier> distributions() {
         return new TreeMap<>(Map.<String, DoubleSupplier>of(
                 "uniform", () -> random.nextDouble(1, 1000),
@@ -101,7 +101,7 @@ class WindowAccuracyTest {
         }
     }
 
-    /** The greatest relative error of its three percentiles. */
+    /** Returns the largest relative error among the window's three percentiles. */
     private static double error(JsonNode window, List<HttpRequestRecord> records) {
         long from = Instant.parse(window.path("windowStart").asText()).toEpochMilli();
         long to = Instant.parse(window.path("windowEnd").asText()).toEpochMilli();
@@ -123,7 +123,7 @@ class WindowAccuracyTest {
 
     @Test
     @Tag("nightly")
-    void oneThreadFoldsAMillionRecords() {
+    void rollupWorkerCountsMillionsOfRecordsExactly() {
         List<String> countries = List.of("US", "DE", "FR", "BR", "IN", "JP", "GB", "");
         for (int round = 0; round < 4; round++) {
             ApiTrafficFixture.rollupWorker().stop();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Windows across a crash and a change of the leader. */
+/** Tests metric windows across a crash and a leader change. */
 @Timeout(300)
 @Tag("ci")
 class WindowRecoveryTest {
@@ -49,7 +49,7 @@ class WindowRecoveryTest {
         }
     }
 
-    /** Offsets skip after such a crash. */
+    /** Stream offsets have a gap after the process is killed. */
     @Test
     void eachRecordCountsOnceAfterAKill() {
         try (TestHttpClient http = new TestHttpClient()) {

@@ -36,13 +36,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What released versions promised: data that was stored with them opens whole, and programs that were written against
- * them find every name. Each folder of {@code released} is a version:
+ * Tests backward compatibility: the data of released versions loads completely, and all their public API names still
+ * exist. Each folder of {@code released} holds one version:
  *
  * <ul>
- *   <li>{@code data-*.zip}, a data directory after an orderly stop and one after a kill, with {@code data-*.jsonl}, what
- *       users then saw of it: a path and its answer on each line;
- *   <li>{@code surface.txt}, the names, and {@code config.yml}, the settings.
+ * <li>{@code data-*.zip}, a data directory after a clean shutdown and one after a kill, with {@code data-*.jsonl}, a
+ * path and its expected response on each line;
+ * <li>{@code surface.txt}, the API names, and {@code config.yml}, the settings.
  * </ul>
  */
 class ReleaseCompatibilityTest {
@@ -51,7 +51,7 @@ class ReleaseCompatibilityTest {
 
     private static final Pattern COMMAND = Pattern.compile("(resp \\S+ arity )-?(\\d+)");
 
-    /** What passes with time, or is known only while the server runs. */
+    /** Fields that change over time or exist only at run time. */
     private static final Set<String> PASSING = Set.of(
             "request_id",
             "ttl",
@@ -87,7 +87,7 @@ class ReleaseCompatibilityTest {
 
     @ParameterizedTest
     @MethodSource("versions")
-    void dataAndProgramsOfTheVersionStillWork(Path version) throws Exception {
+    void releasedVersionDataLoadsAndItsApiNamesStillExist(Path version) throws Exception {
         List<String> broken = new ArrayList<>();
         for (String data : List.of("data-closed", "data-killed")) {
             TestServer server = open(version, data);
@@ -111,7 +111,7 @@ class ReleaseCompatibilityTest {
     }
 
     @Test
-    void aWaitingJobThatWasStoredWithoutItsMessageIdGetsIt() throws Exception {
+    void missingMessageIdOfQueuedJobIsBackfilledOnUpgrade() throws Exception {
         TestServer server = open(resources().resolve("11f8138"), "data-closed");
         try {
             Eventually.holds(() -> client.ask(server, "GET /api/v1/jobs/runs/report:march")
@@ -123,16 +123,16 @@ class ReleaseCompatibilityTest {
         }
     }
 
-    /** With -Dsynap.release=NAME the record is kept, as that of a released version. */
+    /** With -Dsynap.release=NAME, the recorded fixture is saved as that of a released version. */
     @Test
     @Tag("ci")
-    void thisVersionOpensItsOwnRecord() throws Exception {
+    void currentVersionPassesItsOwnCompatibilityFixture() throws Exception {
         String name = System.getProperty("synap.release");
         Path version = Files.createDirectory(
                 name == null ? folder.resolve("record") : Path.of("src/test/resources/released", name));
         record(version);
 
-        dataAndProgramsOfTheVersionStillWork(version);
+        releasedVersionDataLoadsAndItsApiNamesStillExist(version);
     }
 
     private void record(Path version) throws Exception {
@@ -186,7 +186,10 @@ class ReleaseCompatibilityTest {
         client.ask(server, "POST /snapshot");
     }
 
-    /** A server on a copy of stored data, at the time when it was stored: leases and delays last as long as then. */
+    /**
+     * Starts a server on a copy of archived data. Its clock is set to the archive time, so leases and delays keep their
+     * remaining duration.
+     */
     private TestServer open(Path version, String archive) throws IOException {
         Path data = Files.createTempDirectory(folder, archive);
         Instant stored = Instant.MIN;
@@ -241,7 +244,7 @@ class ReleaseCompatibilityTest {
                         .anyMatch(least -> offered.contains(command.group(1) + "-" + least));
     }
 
-    /** Everything expected has to be there; new fields are welcome. */
+    /** Checks that every expected field is present. Additional fields are allowed. */
     private static void compare(JsonNode expected, JsonNode actual, String where, List<String> broken) {
         if (expected.isObject() && actual.isObject()) {
             expected.properties().stream()

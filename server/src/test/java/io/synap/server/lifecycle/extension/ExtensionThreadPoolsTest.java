@@ -43,7 +43,7 @@ class ExtensionThreadPoolsTest {
     }
 
     @Test
-    void projectWithManyRequestsDelaysOnlyItself() throws Exception {
+    void overloadedProjectDoesNotStarveOtherProjects() throws Exception {
         ExtensionThreadPools pools = new ExtensionThreadPools(1, 0);
         Semaphore ends = new Semaphore(0);
         Callable<String> slow = () -> {

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Where features meet. The rows are in {@code feature-matrix.txt}: all that a user can store or subscribe to. Each test is a column, and
- * takes all rows through it. {@code -Dsynap.rows=REGEX} selects rows.
+ * Tests feature interactions. The rows, in {@code feature-matrix.txt}, list everything that a user can store or
+ * subscribe to. Each test is a column: a scenario that runs against all rows. {@code -Dsynap.rows=REGEX} selects rows.
  */
 @Timeout(300)
 @Tag("ci")
@@ -60,7 +60,7 @@ class FeatureMatrixTest {
     }
 
     @Test
-    void everyFamilyAndEverySubscriptionHasARow() {
+    void matrixCoversEveryCommandFamilyAndSubscription() {
         List<CommandSpec> used = MatrixRow.ALL.stream()
                 .flatMap(row -> Stream.of(Part.CREATE, Part.SUBSCRIBE).flatMap(part -> row.lines(part).stream()))
                 .map(step -> step.split(" ", 2)[0])
@@ -83,7 +83,7 @@ class FeatureMatrixTest {
     }
 
     @Test
-    void restart() throws Exception {
+    void everyFeatureSurvivesRestartFromLogAndSnapshot() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.RESTART)) {
             try (TestServer server = start("data")) {
                 matrix.create(matrix.client(server));
@@ -108,13 +108,13 @@ class FeatureMatrixTest {
 
     @Test
     @Tag("nightly")
-    void backupAndRestore() throws Exception {
+    void everyFeatureSurvivesBackupAndRestore() throws Exception {
         restore();
     }
 
     @Test
     @Tag("nightly")
-    void bootstrapOfAClusterFromABackup() throws Exception {
+    void everyFeatureSurvivesClusterBootstrapFromBackup() throws Exception {
         restore(
                 "cluster.enabled=true",
                 "cluster.keep_data=true",
@@ -145,7 +145,7 @@ class FeatureMatrixTest {
 
     @Test
     @Tag("nightly")
-    void promotionOfAReplica() throws Exception {
+    void everyFeatureSurvivesReplicaPromotion() throws Exception {
         String secret = "replication.secret_file=" + folder.resolve("secret");
         String tokens = "auth.token_secret_file=" + folder.resolve("secret");
         try (FeatureMatrix matrix = new FeatureMatrix(Column.REPLICA);
@@ -167,7 +167,7 @@ class FeatureMatrixTest {
 
     @Test
     @Tag("nightly")
-    void leadershipTransfer() throws Exception {
+    void everyFeatureSurvivesLeadershipTransfer() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.FAILOVER);
                 ThreeVoterCluster cluster = new ThreeVoterCluster(folder, NOTIFICATIONS)) {
             String first = cluster.leader();
@@ -193,7 +193,7 @@ class FeatureMatrixTest {
 
     @Test
     @Tag("nightly")
-    void failover() throws Exception {
+    void everyFeatureSurvivesFailoverAndKillOfAllMembers() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.FAILOVER);
                 ClusterProcesses cluster =
                         new ClusterProcesses(folder, NOTIFICATIONS, "auth.admin_key_file=" + folder.resolve("key"))) {
@@ -228,7 +228,7 @@ class FeatureMatrixTest {
 
     @Test
     @Tag("nightly")
-    void shardMigration() throws Exception {
+    void everyFeatureSurvivesShardMigration() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.MIGRATION);
                 TwoGroupCluster groups =
                         new TwoGroupCluster(folder, NOTIFICATIONS, "auth.admin_key_file=" + folder.resolve("key"))) {
@@ -267,7 +267,7 @@ class FeatureMatrixTest {
     /** Reads and deletions work. A write succeeds, or is refused without effect and succeeds when there is memory. */
     @Test
     @Tag("nightly")
-    void fullMemory() throws Exception {
+    void atMemoryLimitReadsAndDeletesWorkAndRejectedWritesHaveNoEffect() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.MEMORY);
                 TestServer server = start("data", "memory.max=64mb")) {
             MatrixClient client = matrix.client(server);
@@ -320,7 +320,7 @@ class FeatureMatrixTest {
     /** Keys are evicted, and nothing else. */
     @Test
     @Tag("nightly")
-    void eviction() throws Exception {
+    void evictionRemovesOnlyKeysAndOtherFeaturesKeepWorking() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.EVICTION);
                 TestServer server = start("data", "memory.max=32mb", "memory.policy=allkeys-lru")) {
             MatrixClient client = matrix.client(server);
@@ -349,7 +349,7 @@ class FeatureMatrixTest {
 
     /** All columns use the narrow grants of a row. The same grants on another name allow none of its steps. */
     @Test
-    void grantsOnAnotherName() throws Exception {
+    void everyFeatureIsDeniedWithGrantsForAnotherResource() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.GRANT);
                 TestServer server = start("data")) {
             MatrixClient client = matrix.client(server);

@@ -59,14 +59,14 @@ class OutboundHttpRequestTest {
     }
 
     @Test
-    void requestGoesOnceToTheFirstAddressThatAccepts() {
+    void requestIsSentOnceToTheFirstReachableAddress() {
         assertThat(get("http://my_app:" + port + "/a", Map.of(), "::1", "127.0.0.1", "127.0.0.1"))
                 .isEqualTo(403);
         assertThat(seen).containsExactly("GET /a my_app:" + port + " null");
     }
 
     @Test
-    void proxyGetsTheCheckedAddressWithoutTlsAndTheNameWithTls() {
+    void proxyReceivesValidatedIpForHttpAndHostnameForHttps() {
         String proxy = "http://ada:p%40ss@127.0.0.1:" + port;
         assertThat(get("http://my_app:" + port + "/a?b", Map.of("http_proxy", proxy), "127.0.0.1"))
                 .isEqualTo(403);

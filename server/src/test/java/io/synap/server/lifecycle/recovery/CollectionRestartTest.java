@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Named commands on collections, in a whole server without a port for the Redis protocol. */
+/** Tests named collection commands on a full server that has no Redis protocol port. */
 class CollectionRestartTest {
     private static final String TRANSACTION = "transaction.run {'commands':["
         + "{'command':'list.rpush','payload':{'key':'l','values':['a','b']}},{'command':'kv.incr','payload':{'key':'n'}}]}";
 
     @Test
-    void aRequestIsOneRecordAndIsExecutedOnceAcrossRestarts(@TempDir Path folder) throws IOException {
+    void retriedTransactionIsOneLogRecordAndRunsOnceAcrossRestarts(@TempDir Path folder) throws IOException {
         SynapConfig config = config(folder);
         // The second start reads the log, and the third a snapshot.
         for (int start = 1; start <= 3; start++) {
@@ -57,7 +57,7 @@ class CollectionRestartTest {
 
     @Test
     @Tag("ci")
-    void theStopOfTheServerEndsALongScriptOfAnEmbeddedClient(@TempDir Path folder) throws IOException {
+    void shutdownAbortsLongRunningScriptOfEmbeddedClient(@TempDir Path folder) throws IOException {
         // The script has written, so the stop waits for its timeout.
         TestServer server = TestServer.start(
                 "persistence.dir=" + folder,

@@ -26,7 +26,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Groups, their offsets and their sessions after a restart. */
+/** Tests the recovery of consumer groups, their offsets and their sessions after a restart. */
 class GroupRecoveryTest {
     private static final Bytes TOPIC = Bytes.utf8("orders");
     private static final Bytes GROUP = Bytes.utf8("billing");
@@ -37,12 +37,12 @@ class GroupRecoveryTest {
     Path folder;
 
     @Test
-    void theLogBringsBackGroupsAndSessionsGetTheirTimeAgain() throws Exception {
+    void logReplayRestoresConsumerGroupsAndResetsSessionTimeouts() throws Exception {
         survives(false);
     }
 
     @Test
-    void aSnapshotBringsBackGroupsAndSessionsGetTheirTimeAgain() throws Exception {
+    void snapshotRestoresConsumerGroupsAndResetsSessionTimeouts() throws Exception {
         survives(true);
     }
 
@@ -84,7 +84,7 @@ class GroupRecoveryTest {
     }
 
     @Test
-    void aRoomThatIsDeletedAsAKeyTakesItsGroupsAlongForGood() throws Exception {
+    void groupsOfAStreamDeletedAsAKeyStayDeletedAfterRestart() throws Exception {
         Bytes room = Bytes.utf8("ledger");
         Bytes other = Bytes.utf8("kept");
         TestServer server = TestServer.of(SynapServer.start(config()));

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A server that starts without its last operations, as after a power failure: it never uses the number of a lost message,
- * event or receipt again.
+ * A server that has lost the tail of its log, as after a power failure, never reuses the id of a lost message, event or
+ * receipt.
  */
 class LostLogTailTest {
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -45,7 +45,7 @@ class LostLogTailTest {
     }
 
     @Test
-    void nothingThatWasLostIsNamedAgain() throws Exception {
+    void idsAndVersionsOfLostWritesAreNeverReused() throws Exception {
         TestServer server = start("before");
         Map<String, String> lost;
         try {
@@ -77,7 +77,7 @@ class LostLogTailTest {
         }
     }
 
-    /** A cursor of a lost event is told so, although the room has grown beyond it. */
+    /** Asserts that the cursor of a lost event yields NotRecovered, although the room has grown beyond it. */
     private static void followFrom(TestServer server, String cursor) {
         try (SynapClient synap = SynapClient.over(server.transport(), new ClientOptions());
                 LiveItems<RoomItem<String>> items = Live.items(synap.rooms().follow("orders", From.cursor(cursor)))) {
@@ -94,7 +94,7 @@ class LostLogTailTest {
         must(server, "POST /api/v1/consumer-groups/readers {'room':'orders'}");
     }
 
-    /** Does a little in each family; returns what it was given. */
+    /** Writes to each data type and returns the ids and versions that the server assigned. */
     private Map<String, String> work(TestServer server, String what) throws Exception {
         Map<String, String> given = new LinkedHashMap<>();
         given.put("version", text(must(server, "PUT /api/v1/kv/key {'value':'%s'}".formatted(what)), "version"));

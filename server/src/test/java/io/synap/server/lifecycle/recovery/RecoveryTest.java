@@ -18,7 +18,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server recovers equals what it had: values, deadlines, versions, sequences, times. */
+/**
+ * The recovered state equals the state before the restart: values, expiry times, versions, sequences and shard times.
+ */
 class RecoveryTest {
     private static final int KEYS = 400;
 
@@ -35,7 +37,7 @@ class RecoveryTest {
     }
 
     @Test
-    void snapshotAndSuffixEqualTheLiveState() throws Exception {
+    void snapshotPlusLogReplayEqualsTheLiveState() throws Exception {
         assertThat(stateAfterRestart(stateAfter(20_000, true))).isTrue();
     }
 
@@ -50,7 +52,7 @@ class RecoveryTest {
     }
 
     @Test
-    void theReportedSizeOfTheLogIncludesWhatWasWrittenBeforeTheStart() throws Exception {
+    void aofCurrentSizeIncludesLogWrittenBeforeRestart() throws Exception {
         for (int run = 1; run <= 2; run++) {
             TestServer server = TestServer.of(SynapServer.start(config()));
             try (RespClient client = new RespClient(server.respPort())) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rooms, offsets, groups and what is pending are after a restart as they were. */
+/** Rooms, offsets, consumer groups and pending entries are unchanged after a restart. */
 class StreamRecoveryTest {
     private static final List<List<String>> QUESTIONS = List.of(
             List.of("XRANGE", "room", "-", "+"),
@@ -29,7 +29,7 @@ class StreamRecoveryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void nothingOfARoomIsLostByARestart(boolean snapshot) throws Exception {
+    void streamEntriesGroupsAndPendingEntriesSurviveRestart(boolean snapshot) throws Exception {
         List<Object> before = new ArrayList<>();
         TestServer server = TestServer.start(config());
         try (RespClient client = new RespClient(server.respPort())) {

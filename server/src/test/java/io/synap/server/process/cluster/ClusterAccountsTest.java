@@ -92,7 +92,7 @@ class ClusterAccountsTest {
         }
     }
 
-    /** The first account ends the time in which everybody may use the servers. */
+    /** Waits until all members require a login. Creating the first account ends anonymous access. */
     private static void awaitLoginOnAll(ClusterProcesses members, SSLContext trusting) {
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             int port = members.get(i).respPort();
@@ -146,7 +146,7 @@ class ClusterAccountsTest {
     }
 
     @Test
-    void theLeaderDecidesWhichConnectionsEndWithPermissions(@TempDir Path folder) throws Exception {
+    void forwardedConnectionThatAuthenticatesStaysOpenAfterFirstUserIsCreated(@TempDir Path folder) throws Exception {
         try (ClusterProcesses members = new ClusterProcesses(folder)) {
             int leader = members.write("a", "1");
             try (RespClient client = members.connect((leader + 1) % ClusterProcesses.COUNT, 20_000)) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member that starts with a wrong certificate gets no data, and the administrator is told what to do. */
+/** A member that starts with a wrong certificate receives no data, and the error explains the fix. */
 @Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterCertificateTest {
@@ -55,7 +55,7 @@ class ClusterCertificateTest {
 
     @ParameterizedTest
     @CsvSource({"other/member, other", "other/member, own", "own/elsewhere, own"})
-    void itIsRefusedUntilItHasTheRightOne(String certificate, String authority) {
+    void memberIsRejectedUntilItHasAValidCertificate(String certificate, String authority) {
         members.startMissing();
         members.get(WRONG).kill();
         String value = certificate + " " + authority;

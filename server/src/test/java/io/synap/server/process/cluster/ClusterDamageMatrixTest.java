@@ -99,7 +99,7 @@ final class ClusterDamageMatrixTest {
     private final ExecutorService threads = Executors.newFixedThreadPool(CLUSTERS);
 
     @TestFactory
-    Stream<DynamicTest> damageOnOneMemberLosesNothing() {
+    Stream<DynamicTest> fileCorruptionOnOneMemberLosesNoAcknowledgedWrite() {
         Pattern selected = Pattern.compile(System.getProperty("synap.cells", ""));
         List<Cell> cells = Stream.of(Row.values())
                 .flatMap(row ->

@@ -42,7 +42,7 @@ class ClusterGridTest {
     }
 
     @Test
-    void membersMeetByMulticastAndWriteWhileTheGridSplitsAndMerges() throws Exception {
+    void multicastDiscoveryWorksAndWritesContinueDuringGridSplitAndMerge() throws Exception {
         try (NetworkNamespaces hosts = new NetworkNamespaces(ClusterProcesses.COUNT);
                 ClusterProcesses members =
                         ClusterProcesses.on(hosts, folder, "grid.enabled=true", "grid.multicast=239.255.15.80:15801")) {
@@ -73,7 +73,7 @@ class ClusterGridTest {
         }
     }
 
-    /** Each of these would keep the node from the others, if Hazelcast read it. */
+    /** Returns settings that would each isolate the node if Hazelcast read them. */
     private List<String> hazelcastSettings() throws Exception {
         Path file = Files.writeString(folder.resolve("hazelcast.xml"), "not even XML");
         return List.of(

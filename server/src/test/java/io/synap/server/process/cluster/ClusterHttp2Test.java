@@ -79,7 +79,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void aReadIsRepeatedOnTheNextLeaderAndAWriteIsAnswered() throws Exception {
+    void readIsRetriedOnNewLeaderAndWriteGetsAResponseWhenLeaderHangs() throws Exception {
         members.get(leader).pause();
         try {
             CompletableFuture<HttpResponse<String>> write =
@@ -92,7 +92,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void aBodyThatIsTooLargeIsRefusedWithoutAHeaderAboutTheConnection() throws Exception {
+    void oversizedBodyIsRejectedWithoutConnectionHeader() throws Exception {
         HttpResponse<String> refusal = http.send(request("a").method("PUT", new byte[5_000_000]));
         assertThat(refusal.body()).contains("BODY_TOO_LARGE");
         assertThat(refusal.headers().map()).doesNotContainKey("connection");
@@ -117,7 +117,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void subscribersOnAFollowerOutliveTheLeader() throws Exception {
+    void subscriptionsOnAFollowerSurviveLeaderFailover() throws Exception {
         URI uri = URI.create(requestTo("ws").uri().toString().replace("https:", "wss:"));
         TestRequest subscribe = requestTo("streams/news/events?create=true").header("Accept", "text/event-stream");
         http.send(requestTo("queues/jobs").put("{}"));
@@ -143,7 +143,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void anAnswerThatBreaksOffIsAnError() throws Exception {
+    void forwardedResponseStreamFailsWhenLeaderIsKilled() throws Exception {
         try (InputStream events = http.send(requestTo("logs/stream"), BodyHandlers.ofInputStream())
                 .body()) {
             members.get(leader).kill();

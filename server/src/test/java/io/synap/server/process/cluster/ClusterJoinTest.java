@@ -42,7 +42,7 @@ class ClusterJoinTest {
 
     @Test
     @Tag("nightly")
-    void aServerThatWasKilledWhileItJoinedContinues() {
+    void nodeKilledWhileJoiningCompletesTheJoinAfterRestart() {
         // The leader does not reach it at this address of the loopback, so it accepts entries and gets none.
         members.start(3, "cluster.host=127.0.0.2");
         members.awaitLog(3, "cannot be joined yet");
@@ -62,7 +62,7 @@ class ClusterJoinTest {
 
     @Test
     @Tag("nightly")
-    void aSecondServerWithTheNameOfAVoterOrASpareStops() throws InterruptedException {
+    void nodeWithDuplicateVoterOrSpareNameExits() throws InterruptedException {
         members.start(
                 5,
                 "cluster.node=n1",
@@ -90,7 +90,7 @@ class ClusterJoinTest {
     }
 
     @Test
-    void initialVotersWithDifferentListsAreToldWhatToDo() {
+    void mismatchedInitialMemberListsAreLoggedWithTheFix() {
         members.close();
         // The first bootstraps a cluster of two, and the other one would bootstrap one of three.
         members.start(3, list(members.node(3), members.node(4)));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster begins with the data of a single server, but only if that is wanted. */
+/** A cluster bootstraps from the data of a standalone server only if {@code cluster.keep_data} is set. */
 @Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterKeepDataTest {
@@ -22,7 +22,7 @@ class ClusterKeepDataTest {
     Path folder;
 
     @Test
-    void dataOfASingleServerIsKeptIfTheSettingSaysSo() throws IOException {
+    void clusterBootstrapsFromStandaloneDataOnlyWithKeepData() throws IOException {
         try (ServerProcess alone = ServerProcess.start(folder.resolve("n0"))) {
             try (RespClient client = new RespClient(alone.respPort())) {
                 assertThat(client.call("SET", "before", "1")).isEqualTo("OK");

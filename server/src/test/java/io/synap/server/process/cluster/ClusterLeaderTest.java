@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader that cannot write, or that is cut off while clients read. */
+/** Tests a leader that cannot write to disk, or that is partitioned while clients read. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ClusterLeaderTest {
-    /** The next leader waits so long after the last entry before it serves. */
+    /** The minimum time between the last entry and the moment when the next leader serves requests. */
     private static final long ELECTION_MILLIS_MIN = 550;
 
     private static final int WRITES_MAX = 1_000;
@@ -54,7 +54,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aFollowerForwardsATransactionFromItsBeginning() throws IOException {
+    void followerForwardsMultiExecButRedirectsReadonlyClients() throws IOException {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         try (RespClient client = members.connect(follower, 0);
                 RespClient clusterAware = members.connect(follower, 0)) {
@@ -71,7 +71,7 @@ class ClusterLeaderTest {
 
     /** For the followers, a killed leader is like one behind a firewall, which still has its lease. Load only lengthens the wait. */
     @Test
-    void theNextLeaderServesNothingWithinTheFormerLease() {
+    void newLeaderServesOnlyAfterOldLeaderLeaseExpires() {
         int leader = members.write("a", "first");
         long leaseBegin = System.nanoTime();
         members.write("a", "old");
@@ -83,9 +83,9 @@ class ClusterLeaderTest {
         assertThat(members.call(next, "GET", "a")).isEqualTo("old");
     }
 
-    /** For the leader, members that are paused are like those that it cannot reach, and that elect another one. */
+    /** To the leader, paused members look like partitioned members that may elect another leader. */
     @Test
-    void aLeaderThatIsCutOffStopsToAnswerReadsBeforeAnotherCanServe() throws Exception {
+    void partitionedLeaderStopsServingReadsBeforeNewLeaderCanServe() throws Exception {
         int leader = members.write("a", "old");
         List<ServerProcess> others = List.of(
                 members.get((leader + 1) % ClusterProcesses.COUNT), members.get((leader + 2) % ClusterProcesses.COUNT));
@@ -113,7 +113,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aLeaderThatStepsDownClosesItsWebSocketsAsAFailover() throws Exception {
+    void leaderStepDownClosesWebSocketsWithCode4504() throws Exception {
         int leader = members.write("a", "1");
         int port = members.get(leader).httpPort();
         try (TestHttpClient http = new TestHttpClient();
@@ -138,7 +138,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aMemberWithoutAMajorityEndsWhatItHasForwarded() throws Exception {
+    void followerWithoutQuorumFailsForwardedRequests() throws Exception {
         int leader = members.write("a", "1");
         int alone = (leader + 1) % ClusterProcesses.COUNT;
         List<ServerProcess> others = List.of(members.get(leader), members.get((leader + 2) % ClusterProcesses.COUNT));
@@ -156,9 +156,9 @@ class ClusterLeaderTest {
         }
     }
 
-    /** Files that cannot grow are as bad for a member as a full disk. */
+    /** A file size limit simulates a full disk. */
     @Test
-    void theOthersContinueWhenTheDiskOfTheLeaderIsFull() throws Exception {
+    void fullLeaderDiskCausesFailoverWithoutLosingWrites() throws Exception {
         int full = members.write("a", "1");
         ServerProcess leader = members.get(full);
         Process limit = new ProcessBuilder("prlimit", "--pid=" + leader.pid(), "--fsize=" + (2 << 20)).start();
@@ -183,7 +183,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void aMemberHasFilesForTheConnectionsThatItForwards() throws Exception {
+    void followerClientLimitReservesFileDescriptorsForForwarding() throws Exception {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         members.get(follower).kill();
         members.start(follower, ServerProcess.withFiles(FILES_MAX));
@@ -204,10 +204,10 @@ class ClusterLeaderTest {
         }
     }
 
-    /** The entries of the cluster still have room in their file, so the leader does not fail. */
+    /** The Raft log file still has free space, so the leader does not crash. */
     @Test
     @Tag("nightly")
-    void aLeaderWithoutSpaceForItsOwnLogStepsDown() throws Exception {
+    void leaderWithoutDiskSpaceForWalTransfersLeadership() throws Exception {
         assumeThat(new ProcessBuilder("sh", "-c", "unshare -rm true").start().waitFor())
                 .withFailMessage("user namespaces are not allowed")
                 .isZero();

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A member whose folder lacks what it has confirmed neither votes nor confirms before it has a full sync. */
+/**
+ * A member whose data directory lacks acknowledged entries neither votes nor acknowledges writes until it completes a
+ * full sync.
+ */
 @Tag("nightly")
 @Timeout(value = 400, unit = TimeUnit.SECONDS)
 class ClusterLostFolderTest {
@@ -35,11 +38,11 @@ class ClusterLostFolderTest {
         members.close();
     }
 
-    /** The only one that keeps the last write. */
+    /** The only member that keeps the last write. */
     private int complete;
-    /** It has confirmed the last write, and loses it. */
+    /** The member that acknowledged the last write and then loses it. */
     private int forgetful;
-    /** It was away during the last write. */
+    /** The member that was down during the last write. */
     private int behind;
 
     @BeforeEach
@@ -84,7 +87,7 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void anEmptiedFolderDoesNotVote() {
+    void memberWithWipedDataDirectoryDoesNotVote() {
         members.get(complete).kill();
         members.start(behind);
         members.start(forgetful);
@@ -93,7 +96,7 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void anEmptiedFolderDoesNotConfirm() {
+    void memberWithWipedDataDirectoryDoesNotAcknowledgeWrites() {
         members.start(forgetful);
         assertNoMajority(complete);
         assertNothingIsLost();
@@ -101,7 +104,7 @@ class ClusterLostFolderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aFolderThatWasRolledBackDoesNotVote(boolean startsFirst) throws IOException {
+    void memberWithRolledBackDataDirectoryDoesNotVote(boolean startsFirst) throws IOException {
         members.get(complete).kill();
         putBack();
         if (startsFirst) {
@@ -121,7 +124,7 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void aRollbackIsDetectedIfNoMemberAnswersAtTheStart() throws Exception {
+    void dataDirectoryRollbackIsDetectedEvenIfPeersAreUnreachableAtStartup() throws Exception {
         members.get(complete).kill();
         putBack();
         members.start(behind);
@@ -136,7 +139,7 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void aFolderThatWasRolledBackDoesNotConfirm() throws IOException {
+    void memberWithRolledBackDataDirectoryDoesNotAcknowledgeWrites() throws IOException {
         putBack();
         Eventually.until(() -> members.status(complete).contains("\"leader\":\"\""));
         assertThatThrownBy(() -> members.start(forgetful)).hasMessageContaining(ROLLED_BACK);

@@ -113,7 +113,7 @@ class ClusterMaintenanceTest {
     }
 
     @Test
-    void noRequestFails() {
+    void noRequestFailsDuringLeadershipTransferOrRollingRestart() {
         List<ServerProcess> all = IntStream.range(0, ClusterProcesses.COUNT)
                 .mapToObj(members::get)
                 .toList();

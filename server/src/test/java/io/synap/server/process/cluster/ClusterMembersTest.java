@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
-/** What an administrator sees and does: the status of a cluster, a planned change of the leader, and other members. */
+/** Tests cluster administration: status, leadership transfer and membership changes. */
 @Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterMembersTest {
@@ -59,7 +59,7 @@ class ClusterMembersTest {
     }
 
     @Test
-    void everyMemberKnowsTheLeaderAndWhoIsAway() {
+    void statusOnEveryMemberShowsLeaderAndUnreachableMembers() {
         int leader = members.write("a", "1");
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             int asked = i;
@@ -78,7 +78,7 @@ class ClusterMembersTest {
         assertThat(printedStatus(other)).contains("the cluster has no leader").containsPattern("n" + leader + ".* no ");
     }
 
-    /** What {@code synap cluster status} prints. */
+    /** Returns the output of {@code synap cluster status}. */
     private String printedStatus(int member) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         CommandLine line = new CommandLine(new RootCliCommand());
@@ -110,7 +110,7 @@ class ClusterMembersTest {
     }
 
     @Test
-    void aLeaderTransfersLeadershipWithoutLoadingItsDataAgain() {
+    void leadershipTransferDoesNotReloadData() {
         int first = members.write("a", "1");
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {
             writer.settle(CONFIRMED);
@@ -144,7 +144,7 @@ class ClusterMembersTest {
     }
 
     @Test
-    void aFurtherMemberReplacesTheLeader() throws Exception {
+    void writesContinueWhileAMemberIsAddedAndTheLeaderIsRemoved() throws Exception {
         int leader = members.write("a", "1");
         int further = ClusterProcesses.COUNT;
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {

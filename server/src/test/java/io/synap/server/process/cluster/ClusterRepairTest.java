@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Members that return with a damaged or a wrong folder, at another address, or after a long time. */
+/** Tests members that rejoin with a corrupt or foreign data directory, at another address, or after a long downtime. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ClusterRepairTest {
@@ -51,14 +51,14 @@ class ClusterRepairTest {
     }
 
     @Test
-    void aDamagedLogIsRepairedFromTheOthers() throws IOException {
+    void corruptWalIsRepairedFromPeers() throws IOException {
         assertRepaired("log-", 3_000);
     }
 
     @ParameterizedTest
     @CsvSource({"log_, 20", "MANIFEST, 30"})
     @Tag("nightly")
-    void otherDamageIsRepairedFromTheOthers(String file, int at) throws IOException {
+    void corruptRaftLogOrManifestIsRepairedFromPeers(String file, int at) throws IOException {
         assertRepaired(file, at);
     }
 
@@ -87,7 +87,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void aServerWithADamagedFirstFullSyncRepeatsIt() throws IOException {
+    void corruptInitialFullSyncIsRepeated() throws IOException {
         members.wipe(AWAY);
         Files.createFile(
                 Files.createDirectories(members.data(AWAY).resolve("incoming")).resolve("COMPLETE"));
@@ -99,7 +99,7 @@ class ClusterRepairTest {
     }
 
     @Test
-    void damagedDataStaysWhileTheOthersAreAway() throws IOException {
+    void corruptDataIsLeftUntouchedWhilePeersAreDown() throws IOException {
         members.get(AWAY + 1).kill();
         members.get(AWAY + 2).kill();
         members.damage(AWAY, "log-", 3_000);
@@ -111,7 +111,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void aDamagedLeaderThatRestartsAtOnceWaitsForTheElection() throws IOException {
+    void corruptLeaderRestartedImmediatelyRejoinsAfterTheElection() throws IOException {
         members.start(AWAY);
         int leader = members.write("a", "x".repeat(5_000));
         members.get(leader).kill();
@@ -141,7 +141,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void aMemberReturnsAtAnotherAddress() throws IOException {
+    void memberRejoinsAfterAddressChange() throws IOException {
         members.move(AWAY);
 
         members.start(AWAY);
@@ -151,7 +151,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void onlyTheMemberWithTheFolderOfAnEarlierClusterStops() throws Exception {
+    void onlyTheMemberWithDataFromAnotherClusterExits() throws Exception {
         members.close();
         Path earlier = Files.move(members.data(AWAY), folder.resolve("earlier"));
         members.wipe(AWAY + 1);
@@ -171,7 +171,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void aMemberThatNeedsDeletedEntriesReturnsWhileClientsWrite() throws IOException {
+    void memberBehindPurgedRaftLogResyncsUnderWriteLoad() throws IOException {
         members.purgeRaftLog();
 
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {

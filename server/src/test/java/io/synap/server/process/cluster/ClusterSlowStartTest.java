@@ -52,7 +52,7 @@ class ClusterSlowStartTest {
     }
 
     @Test
-    void aMemberThatIsElectedDuringItsStartServes(@TempDir Path folder) throws IOException {
+    void memberElectedLeaderDuringStartupAcceptsWrites(@TempDir Path folder) throws IOException {
         Path data = folder.resolve("n1");
         String[] settings = {"cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:" + TestPorts.free() + "]"};
         try (ServerProcess first = ServerProcess.start(data, settings)) {

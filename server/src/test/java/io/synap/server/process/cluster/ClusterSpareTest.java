@@ -47,7 +47,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void aSpareServesClientsAndContinuesWithAnotherMember() {
+    void spareKeepsServingClientsAfterItsUpstreamMemberFails() {
         int leader = members.write("a", "1");
         members.start(3, SPARE, "cluster.replace_after_seconds=0");
         members.awaitLog(3, "stands by");
@@ -75,7 +75,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void oneOfTwoSparesReplacesALostVoterWhichThenStandsBy() {
+    void exactlyOneSpareReplacesLostVoterAndTheVoterRejoinsAsSpare() {
         int leader = members.write("a", "1");
         int lost = (leader + 1) % ClusterProcesses.COUNT;
         int third = (leader + 2) % ClusterProcesses.COUNT;
@@ -103,7 +103,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void aVoterThatWasPausedAndReplacedStandsBy() throws Exception {
+    void voterReplacedWhilePausedBecomesASpare() throws Exception {
         int paused = members.write("a", "1");
         members.start(3, SPARE, SOON);
         members.awaitLog(3, "stands by");
@@ -122,7 +122,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void theSixthServerStandsByUntilThereIsAVacancy() throws IOException {
+    void sixthNodeStaysASpareUntilAVoterIsRemoved() throws IOException {
         members.close();
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             members.wipe(i);

@@ -71,7 +71,7 @@ class ClusterTest {
     }
 
     @Test
-    void whatWasConfirmedSurvivesTheLeader() throws Exception {
+    void acknowledgedWritesSurviveLeaderKill() throws Exception {
         int leader = members.write("a", "1");
         Map<String, String> allTypes;
         try (RespClient client = members.connect((leader + 1) % ClusterProcesses.COUNT, 0)) {
@@ -107,7 +107,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void aLeaderThatWasPausedShowsNothingOld() throws Exception {
+    void resumedOldLeaderServesNoStaleRead() throws Exception {
         int leader = members.write("a", "old");
         try (RespClient waiting = new RespClient(members.get(leader).respPort())) {
             assertThat(waiting.call("GET", "a")).isEqualTo("old");
@@ -124,7 +124,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void commandsAboutAServerAreAnsweredByTheMemberThatTheyName() {
+    void configShowIsAnsweredLocallyByAFollower() {
         int other = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         CommandLineDriver synap = new CommandLineDriver(members.get(other).httpPort());
 
@@ -133,7 +133,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void anyMemberAnswersAnAssistant() {
+    void followerServesMcpToolCalls() {
         int port = members.get((members.write("a", "1") + 1) % ClusterProcesses.COUNT)
                 .httpPort();
         McpClient mcp = McpClient.at(port);
@@ -145,7 +145,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void anyMemberTakesAnyRequest() throws Exception {
+    void followersServeRespPubSubAndHttpRequests() throws Exception {
         int leader = members.write("a", "1");
         int first = (leader + 1) % ClusterProcesses.COUNT;
         int second = (leader + 2) % ClusterProcesses.COUNT;
@@ -207,7 +207,7 @@ class ClusterTest {
     @ParameterizedTest
     @Tag("ci")
     @ValueSource(booleans = {true, false})
-    void anUploadThatBreaksOffStoresNothing(boolean reset) throws IOException {
+    void abortedUploadStoresNothing(boolean reset) throws IOException {
         int leader = members.write("a", "old");
         String head = "PUT /api/v1/kv/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n";
         try (Socket socket = send(follower(leader).httpPort(), head + "Expect: 100-continue\r\n\r\n4\r\nhalf\r\n")) {
@@ -226,7 +226,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void anAnswerThatBreaksOffDoesNotLookComplete() throws IOException {
+    void forwardedResponseLacksFinalChunkWhenLeaderIsKilled() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/logs/stream HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
         try (Socket socket = send(follower(leader).httpPort(), request)) {
@@ -238,7 +238,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void aSlowClientGetsAllThatTheLeaderHasSentBeforeItClosed() throws IOException {
+    void slowClientReceivesAllForwardedRepliesBeforeConnectionCloses() throws IOException {
         String value = "x".repeat(200_000);
         int leader = members.write("a", value);
         // The check of buffers, once a second, must meet unread output.
@@ -258,7 +258,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void headersAboutTheConnectionAreNotForwarded() throws IOException {
+    void hopByHopHeadersAreNotForwarded() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/kv/a HTTP/1.0\r\nHost: localhost\r\nIf-None-Match: *\r\n";
         try (Socket usual = send(follower(leader).httpPort(), request + "\r\n");
@@ -271,7 +271,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void aScanContinuesOnAnotherMember() throws Exception {
+    void scanCursorIsValidOnEveryMember() throws Exception {
         Set<String> left = new HashSet<>();
         for (int i = 0; i < 500; i++) {
             left.add("scanned" + i);
@@ -298,7 +298,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void allMembersHaveOneHistory() {
+    void allMembersReportTheSameReplicationId() {
         Set<String> histories = new HashSet<>();
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             String info = String.valueOf(members.call(i, "INFO", "replication"));
@@ -309,7 +309,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void aMemberThatReturnsShowsNothingThatIsOlderThanThreeSeconds() throws Exception {
+    void resumedFollowerServesNoReadStalerThanThreeSeconds() throws Exception {
         int leader = members.write("a", "old");
         members.awaitOnAll("a", "old");
         int away = (leader + 1) % ClusterProcesses.COUNT;
@@ -331,7 +331,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void clientsThatKnowTheSlotsAreSentToTheLeader() throws Exception {
+    void clusterAwareClientsAreRedirectedToTheLeader() throws Exception {
         int leader = members.write("a", "1");
         String address = "127.0.0.1:" + members.get(leader).respPort();
         int other = (leader + 1) % ClusterProcesses.COUNT;
@@ -442,10 +442,10 @@ class ClusterTest {
         members.awaitOnAll("c", "3");
     }
 
-    /** Files that cannot grow are as bad for a member as a full disk. */
+    /** A file size limit simulates a full disk. */
     @Test
     @Tag("nightly")
-    void aMemberThatCannotWriteStopsAndReturns() throws Exception {
+    void followerWithFullDiskExitsAndCatchesUpAfterRestart() throws Exception {
         int leader = members.write("a", "1");
         members.awaitOnAll("a", "1");
         int full = (leader + 1) % ClusterProcesses.COUNT;

@@ -52,7 +52,7 @@ class ClusterUpgradeTest {
     }
 
     @Test
-    void theFeatureLevelRisesWithTheLastMember() throws Exception {
+    void featureLevelRisesOnlyAfterAllMembersAreUpgraded() throws Exception {
         members.write("a", "1");
         upgrade(0);
         upgrade(1);
@@ -87,7 +87,7 @@ class ClusterUpgradeTest {
 
     @Test
     @Tag("nightly")
-    void anEvictionPolicyThatAMemberDoesNotKnowStaysLocal() {
+    void evictionPolicyAboveClusterFeatureLevelIsNotReplicated() {
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             members.get(i).kill();
             members.start(i, List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=6"));
@@ -106,7 +106,7 @@ class ClusterUpgradeTest {
 
     @Test
     @Tag("nightly")
-    void aMemberWithLowerLimitsHasAllData() {
+    void followerWithLowerLimitsStillReplicatesAllData() {
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;
         members.get(other).stop();

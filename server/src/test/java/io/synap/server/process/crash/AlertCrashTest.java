@@ -41,7 +41,7 @@ class AlertCrashTest {
 
     @Test
     @Tag("nightly")
-    void nextLeaderNotifiesEachGroupOnce() throws IOException {
+    void eachAlertGroupGetsOneNotificationIdAcrossLeaderKills() throws IOException {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             ServerProcess first = cluster.get(cluster.awaitLeader());
             assertThat(post(first, "", "{'id':'shop'}")).isEqualTo(201);
@@ -89,7 +89,7 @@ class AlertCrashTest {
         return told;
     }
 
-    /** The status; 0 if there is no answer. */
+    /** Returns the HTTP status, or 0 if there is no response. */
     private int post(ServerProcess server, String path, String body) {
         TestRequest request = TestRequest.to(server.httpPort(), "/api/v1/projects" + path)
                 .timeout(Duration.ofSeconds(30))

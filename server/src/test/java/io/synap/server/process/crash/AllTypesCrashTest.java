@@ -45,7 +45,7 @@ class AllTypesCrashTest {
     private final AtomicInteger acknowledged = new AtomicInteger();
 
     @Test
-    void stepsSurviveAsAWholeAndReachTheReplica() throws Exception {
+    void writesOfAllKeyTypesSurviveKillAtomicallyAndReplicate() throws Exception {
         int port = TestPorts.free();
         String[] settings = {"persistence.fsync=always", "persistence.segment_bytes=1mb", "replication.port=" + port};
         try (TestServer reference =
@@ -98,7 +98,7 @@ class AllTypesCrashTest {
         assertThat(acknowledged.get()).as("ended by %s", load.get()).isGreaterThanOrEqualTo(enough);
     }
 
-    /** The replica gets a full copy. After its own kill it gets only what it has missed. */
+    /** Checks that a replica gets a full sync first, and a partial resync after it is killed. */
     private void copy(ServerProcess server, RespClient primary, int port) throws IOException {
         for (int start = 0; start < 2; start++) {
             for (int i = 0; i < STEPS; i++) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** SIGKILL of the leader while analyses run: the next one ends them, and a follower tells its subscribers. */
+/** Kills the leader while analyses run. The next leader completes them, and a follower notifies its subscribers. */
 class AnalysisCrashTest {
     private static final int LINES = 20_000;
     private static final int ANALYSES = 10;
@@ -71,7 +71,7 @@ class AnalysisCrashTest {
     @Test
     @Tag("nightly")
     @Timeout(300)
-    void nextLeaderEndsWhatWasAccepted(@TempDir Path folder) throws Exception {
+    void newLeaderCompletesAcceptedAnalysesAfterLeaderKill(@TempDir Path folder) throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             int leader = cluster.awaitLeader();
             ServerProcess follower = cluster.get((leader + 1) % ClusterProcesses.COUNT);

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * SIGKILL at random moments under load: what was acknowledged is there, and nothing was invented. -Dsynap.kills=N sets how often.
+ * Sends SIGKILL at random moments under load. Acknowledged writes survive, and no unwritten data appears.
+ * -Dsynap.kills=N sets the number of kills.
  */
 class CrashTest {
     private static final int CONNECTIONS = 4;
@@ -26,13 +27,13 @@ class CrashTest {
     Path folder;
 
     @Test
-    void everyAcknowledgedWriteSurvivesKillsUnderAlways() throws Exception {
+    void everyAcknowledgedWriteSurvivesKillWithFsyncAlways() throws Exception {
         killRepeatedly(Integer.getInteger("synap.kills", 3), "always", 250, 0);
     }
 
     @Test
     @Tag("ci")
-    void atMostTheLastTwoSecondsAreMissingUnderEverysec() throws Exception {
+    void killLosesAtMostTwoSecondsOfWritesWithFsyncEverysec() throws Exception {
         killRepeatedly(Integer.getInteger("synap.kills", 2), "everysec", 3500, TimeUnit.SECONDS.toNanos(2));
     }
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * SIGKILL at random moments while queues and rooms are in use: an acknowledged message is never lost, an
- * acknowledged ack never comes back, leases, dead letters and what groups have pending return as they were.
+ * Sends SIGKILL at random moments while queues and rooms are in use. A confirmed publish is never lost, and an acked
+ * message is never redelivered. Leases, dead letters and pending entries are recovered unchanged.
  */
 @Tag("ci")
 class FamiliesCrashTest {
@@ -30,7 +30,7 @@ class FamiliesCrashTest {
     Path folder;
 
     @Test
-    void queuesAndRoomsReturnAsTheyWere() throws Exception {
+    void queueAndStreamStateSurvivesRandomKills() throws Exception {
         long seed = TestSeed.get();
         Random random = new Random(seed);
         String[] settings = {

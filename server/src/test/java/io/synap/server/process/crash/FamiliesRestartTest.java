@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server knows of queues and groups, it knows after a restart, however it ended. */
+/** Queue and consumer group state survives both a clean shutdown and a kill. */
 class FamiliesRestartTest {
     private static final int MESSAGES = 1_000_000;
     private static final int BATCH = 1_000;
@@ -26,7 +26,7 @@ class FamiliesRestartTest {
 
     @Test
     @Tag("nightly")
-    void aMillionMessagesThatNobodyReadsAreThereAfterAHardStop() throws Exception {
+    void millionUnconsumedMessagesSurviveKill() throws Exception {
         Path data = folder.resolve("data");
         try (ServerProcess server = ServerProcess.start(
                         data, "persistence.segment_bytes=4mb", "persistence.snapshot.log_bytes=16mb");
@@ -58,7 +58,7 @@ class FamiliesRestartTest {
 
     @Test
     @Tag("ci")
-    void theMessagesOfConsumersThatDiedComeBackAfterARestartToo() throws Exception {
+    void messagesLeasedToDeadConsumersAreRedeliveredAfterRestart() throws Exception {
         Path data = folder.resolve("data");
         try (ServerProcess server = ServerProcess.start(data);
                 RespClient client = new RespClient(server.respPort())) {

@@ -113,7 +113,7 @@ class LogCrashTest {
         }
     }
 
-    /** The status; 0 if there is no answer. */
+    /** Returns the HTTP status, or 0 if there is no response. */
     private int post(ServerProcess server, String path, String body) {
         TestRequest request = TestRequest.to(server.httpPort(), "/api/v1/projects" + path)
                 .timeout(Duration.ofSeconds(30))

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas that are killed and frozen at any moment of a copy, and a replica that takes over while clients write. */
+/** Tests replicas that are killed or paused at random points of a sync, and a replica promotion while clients write. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ReplicaFaultsTest {
@@ -49,7 +49,7 @@ class ReplicaFaultsTest {
     }
 
     @Test
-    void aReplicaThatIsKilledAndFrozenAtAnyMomentBecomesTheSame() throws Exception {
+    void replicaConvergesAfterRandomKillsAndPauses() throws Exception {
         Random random = new Random(TestSeed.get());
         int port = TestPorts.free();
         try (ServerProcess primary = start("primary", port);
@@ -77,7 +77,7 @@ class ReplicaFaultsTest {
     }
 
     @Test
-    void aReplicaWhoseLinkIsCutAtAnyMomentBecomesTheSame() throws Exception {
+    void replicaConvergesAfterRandomDisconnects() throws Exception {
         Random random = new Random(TestSeed.get());
         int port = TestPorts.free();
         try (ServerProcess primary = start("primary", port);
@@ -105,7 +105,7 @@ class ReplicaFaultsTest {
     }
 
     @Test
-    void aReplicaTakesOverWithEveryWriteThatWaitedForIt() throws Exception {
+    void promotedReplicaHasEveryWriteConfirmedByWait() throws Exception {
         int port = TestPorts.free();
         int next = TestPorts.free();
         List<Integer> confirmed = new ArrayList<>();
@@ -154,7 +154,7 @@ class ReplicaFaultsTest {
         }
     }
 
-    /** Lets a replica run for a random time, so that the next fault comes at any moment of a copy. */
+    /** Lets a replica run for a random time, so that the next fault hits a random point of the sync. */
     private static void runs(ServerProcess replica, int millis) throws InterruptedException {
         assertThat(replica.process().waitFor(millis, TimeUnit.MILLISECONDS)).isFalse();
     }

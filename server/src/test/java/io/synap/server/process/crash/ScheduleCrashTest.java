@@ -70,7 +70,10 @@ class ScheduleCrashTest {
         }
     }
 
-    /** Returns the ids when a tick from now on is there. It uses no command of jobs, which would start the schedules. */
+    /**
+     * Waits for a tick at or after the current time and returns all tick ids. Avoids job commands, because they would
+     * start the scheduler.
+     */
     private static List<String> awaitTick(ServerProcess server) {
         String now = "s@" + Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
         List<String> ids = new ArrayList<>();

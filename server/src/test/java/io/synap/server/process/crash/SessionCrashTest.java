@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A request whose answer a hard stop took away can be sent again: what was done is not done twice. */
+/** A request whose response was lost in a crash can be retried without being executed twice. */
 @Tag("ci")
 class SessionCrashTest {
     private static final IdempotencySessionId SESSION = new IdempotencySessionId(0x5e55, 10);
@@ -39,7 +39,7 @@ class SessionCrashTest {
     Path folder;
 
     @Test
-    void aRepeatAfterAHardStopIsAnsweredAsBefore() throws Exception {
+    void requestRetriedAfterKillGetsOriginalReplyWithoutReexecution() throws Exception {
         Path data = folder.resolve("data");
         List<String> before = new ArrayList<>();
         List<String> state;

@@ -101,7 +101,7 @@ class DeployedClusterTest {
     }
 
     @Test
-    void podsFormAClusterThatAFurtherReplicaDiscovers() throws Exception {
+    void statefulSetPodsFormAClusterAndAnAddedPodDiscoversIt() throws Exception {
         Map<?, ?> set = manifest("group/group.yaml", "StatefulSet");
         Map<?, ?> container =
                 map(list(at(set, "spec", "template", "spec", "containers")).getFirst());
@@ -144,7 +144,10 @@ class DeployedClusterTest {
                 .noneMatch(line -> line.startsWith("INFO: "));
     }
 
-    /** Lists the first three pods, and forbids all that the Role does not grant. Returns the variables that lead to it. */
+    /**
+     * Mocks a Kubernetes API that lists the first three pods and denies everything that the Role does not grant.
+     * Returns the environment variables that point to it.
+     */
     private Map<String, String> mockKubernetesApi() throws IOException {
         assertThat(list(at(manifest("access.yaml", "Role"), "rules")))
                 .isEqualTo(List.of(Map.of(
@@ -211,7 +214,7 @@ class DeployedClusterTest {
     }
 
     @Test
-    void containersFormAClusterThatAFurtherGroupDiscovers() throws Exception {
+    void composeServicesFormAClusterAndAnAddedShardGroupJoins() throws Exception {
         Map<?, ?> services = map(at(yaml().load(Files.readString(DOCKER.resolve("compose.cluster.yaml"))), "services"));
         List<String> hosts = List.of("synap1", "synap2", "synap3", "synap4", "synap5", "synap6", "synap7");
         install(hosts, hosts);
@@ -280,7 +283,7 @@ class DeployedClusterTest {
         return send(TestRequest.to("http://" + address(member) + ":" + port + path));
     }
 
-    /** The status of the answer; 0 if there is none. */
+    /** Returns the HTTP status, or 0 if there is no response. */
     private int send(TestRequest request) {
         try {
             return client.send(request, BodyHandlers.discarding()).statusCode();

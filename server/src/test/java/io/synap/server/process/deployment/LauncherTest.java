@@ -52,7 +52,7 @@ final class LauncherTest {
     }
 
     @Test
-    void accentsArriveWhereNoLocaleIsSet() throws Exception {
+    void nonAsciiArgumentsArePreservedWithoutALocale() throws Exception {
         Files.writeString(folder.resolve("Töne.yml"), "http.pört: 1");
         assertThat(run(Map.of("LC_ALL", "C"), "server", "--config", "Töne.yml"))
                 .contains("Töne.yml:1:1: unknown setting 'http.pört'")
@@ -63,7 +63,7 @@ final class LauncherTest {
     }
 
     @Test
-    void wordsInAnotherEncodingAreRefusedInsteadOfStoredInPart() throws Exception {
+    void nonUtf8ArgumentsAreRejected() throws Exception {
         Path script = folder.resolve("old.sh");
         Files.write(script, "exec bash \"$1\" kv get grün one".getBytes(StandardCharsets.ISO_8859_1));
         assertThat(run(Map.of(), script, installed.resolve("synap").toString()))
@@ -73,7 +73,7 @@ final class LauncherTest {
     }
 
     @Test
-    void anInstalledLauncherFindsItsProgramAndSettingsThroughALink() throws Exception {
+    void symlinkedLauncherFindsItsInstallationAndConfig() throws Exception {
         Path packaged = LauncherInstallation.packaged(folder.resolve("Größe/synap 1"));
         Path link = Files.createSymbolicLink(folder.resolve("link"), packaged.resolve("bin/synap"));
         Files.writeString(packaged.resolve("config.yml"), "installed: 1");
@@ -86,7 +86,7 @@ final class LauncherTest {
     }
 
     @Test
-    void theLauncherIgnoresCdpathAndExplainsACopyOfItself() throws Exception {
+    void launcherIgnoresCdpathAndSuggestsASymlinkWhenCopied() throws Exception {
         Path relative = folder.relativize(installed.resolve("synap"));
         Path copy = Files.copy(installed.resolve("synap"), folder.resolve("copy"));
 
@@ -97,7 +97,7 @@ final class LauncherTest {
     }
 
     @Test
-    void aBackupAsksTheServerOfTheEnvironment() throws Exception {
+    void backupUsesTheSynapServerEnvironmentVariable() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"))) {
             Path backup = folder.resolve("backup");
             assertThat(run(Map.of("SYNAP_SERVER", "127.0.0.1:" + server.httpPort()), "backup", backup.toString()))
@@ -135,7 +135,7 @@ final class LauncherTest {
         "131072, 1, 1024, 1024, Serial,",
         "131072, 64, 4096, 4096, G1,"
     })
-    void flagsFollowFromMemoryAndCores(
+    void jvmFlagsAreDerivedFromMemoryAndCores(
             long megabytes, int cores, int heap, int direct, String collector, Integer usedCores) throws Exception {
         simulate(megabytes, cores);
         assertThat(List.of(flagsIn("").split(" ", -1)))
@@ -149,7 +149,7 @@ final class LauncherTest {
     }
 
     @Test
-    void onlyMembersUseTheClusterCacheAndOnlyWhileItIsCurrent() throws Exception {
+    void clusterAotCacheIsUsedOnlyInClusterModeAndIfUpToDate() throws Exception {
         simulate(16_384, 2);
         String jdk = folder.resolve("jdk").toString();
         Map<String, String> plain = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on");
@@ -195,7 +195,7 @@ final class LauncherTest {
     }
 
     @Test
-    void aCpuQuotaLimitsTheCores() throws Exception {
+    void cgroupCpuQuotaLimitsTheCoresUsedForHeapSizing() throws Exception {
         simulate(32_768, 64);
         Path group = Files.createDirectories(folder.resolve("groups/cpu"));
         Files.writeString(group.resolveSibling("cpu.max"), "250000 100000\n");
@@ -206,13 +206,13 @@ final class LauncherTest {
     }
 
     @Test
-    void aCollectorOfTheEnvironmentReplacesTheChosenOne() throws Exception {
+    void garbageCollectorInJavaToolOptionsOverridesTheDefault() throws Exception {
         assertThat(run(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC"), "--version"))
                 .endsWith("[0]");
     }
 
     @Test
-    void heapAndSocketBuffersFitTheContainer() throws Exception {
+    void heapAndDirectMemoryFitTheCgroupMemoryLimit() throws Exception {
         simulate(16_384, 2);
         Path groups = Files.createDirectories(folder.resolve("groups/above/ours"));
         Files.createDirectories(folder.resolve("groups/memory"));

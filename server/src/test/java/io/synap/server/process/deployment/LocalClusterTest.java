@@ -84,7 +84,7 @@ class LocalClusterTest {
 
     @Test
     @Tag("nightly")
-    void clusterKeepsItsDataRestartsMembersAndLeavesNoneBehind() throws Exception {
+    void localClusterPersistsDataRestartsMembersAndLeavesNoOrphanProcesses() throws Exception {
         // The second start continues, on a grid, with a folder that was made without one.
         Process first = start(0, "cluster", "local", "--data=" + folder, "--set=grid.enabled=false");
         try (RespClient client = new RespClient(Integer.parseInt(await(first, "^ready .* resp=\\S+:(\\d+)")))) {
@@ -114,7 +114,7 @@ class LocalClusterTest {
 
     @Test
     @Tag("nightly")
-    void addedGroupTakesShardsAndIsPartOfTheNextStart() throws Exception {
+    void addedShardGroupReceivesShardsAndIsIncludedAfterRestart() throws Exception {
         Process first = start(0);
         String address = await(first, "^ready http=(\\S+)");
         Process added = start(0, "cluster", "local", "--data=" + folder, "--add=g2");
@@ -149,7 +149,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void nothingIsAddedToAClusterThatDoesNotRun() throws Exception {
+    void addOptionFailsWhenNoClusterIsRunning() throws Exception {
         Process refused = start(0, "cluster", "local", "--data=" + folder, "--add=g2");
         await(refused, "no cluster runs on .*start it without --add");
         assertThat(refused.waitFor()).isEqualTo(1);
@@ -157,7 +157,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void demoProcessesRedrivenDeadLettersAndLeavesNothingBehind() throws Exception {
+    void demoProcessesRedrivenDeadLettersAndCleansUpOnExit() throws Exception {
         Files.createFile(
                 Files.createDirectory(folder.resolve("synap-demo-killed")).resolve("synap-demo-killed.lock"));
         Process demo = start(0, "demo");
@@ -184,7 +184,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void portInUseIsNamedBeforeAnythingIsCreated() throws Exception {
+    void portConflictIsReportedBeforeAnyFileIsCreated() throws Exception {
         try (ServerSocket taken = new ServerSocket(0)) {
             Process refused = start(taken.getLocalPort());
             await(refused, "cannot listen on port " + taken.getLocalPort() + ".*--http-port");

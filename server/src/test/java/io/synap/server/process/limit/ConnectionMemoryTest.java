@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What connections cost the server. */
+/** Measures the server's memory use per connection. */
 @Tag("ci")
 class ConnectionMemoryTest {
     private static final int CONNECTIONS = 8_000;
@@ -64,7 +64,7 @@ class ConnectionMemoryTest {
 
     @Test
     @Tag("nightly")
-    void churnLeaksNothing() throws Exception {
+    void connectionChurnDoesNotLeakMemory() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             openAndClose(server.respPort(), 10_000);
             long before = residentBytes(server.pid());

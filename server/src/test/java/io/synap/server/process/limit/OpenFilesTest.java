@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server keeps files for itself when clients take all that they can get. */
+/** The server reserves file descriptors for its own use, however many clients connect. */
 @Tag("ci")
 class OpenFilesTest {
     private static final int FILES_MAX = 400;
@@ -24,7 +24,7 @@ class OpenFilesTest {
     Path folder;
 
     @Test
-    void clientsBeyondTheLimitAreToldSoAndTheServerGoesOnWriting() throws Exception {
+    void excessClientsGetMaxClientsErrorAndWritesKeepWorking() throws Exception {
         List<RespClient> clients = new ArrayList<>();
         try (ServerProcess server =
                 ServerProcess.startWithFiles(FILES_MAX, folder.resolve("data"), "persistence.segment_bytes=1mb")) {
@@ -61,7 +61,7 @@ class OpenFilesTest {
     }
 
     @Test
-    void aLimitThatLeavesNothingForClientsIsRefused() {
+    void startupFailsWhenFileDescriptorLimitAllowsNoClients() {
         assertThat(ServerProcess.refusedWithFiles(160, folder.resolve("data")))
                 .contains("the limit of open files allows no clients");
     }

@@ -21,7 +21,7 @@ class SmallBuffersTest {
     private static final String PADDING = "x".repeat(100_000);
 
     @Test
-    void resultsAreStoredAndMoved(@TempDir Path folder) throws IOException {
+    void collectionsLargerThanDirectMemoryCanBeStoredAndRenamed(@TempDir Path folder) throws IOException {
         Path data = folder.resolve("data");
         String[] settings = {"memory.max=1gb", "persistence.fsync=always", "limits.transaction_bytes_max=128mb"};
         try (ServerProcess server = ServerProcess.start(SMALL, data, settings);

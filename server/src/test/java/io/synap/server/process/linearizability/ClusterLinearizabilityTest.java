@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Clients use a cluster while faults happen to its members; afterwards it must have answered as one server would.
- * -Dsynap.seconds=N sets for how long, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease how the leader reads. From a minute on,
- * members also lose their data, are removed and added again, and their clocks are set. -Dsynap.rate=N limits the requests per second.
+ * Clients use a cluster during fault injection, and the history must be linearizable. -Dsynap.seconds=N sets the
+ * duration, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease the leader's read mode. In runs of a minute or more,
+ * members also lose their data, are removed and re-added, and have their clocks changed. -Dsynap.rate=N limits the
+ * requests per second.
  */
 @Tag("ci")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
@@ -43,7 +44,7 @@ class ClusterLinearizabilityTest {
     private final List<AdjustableWallClock> clocks = new ArrayList<>();
 
     @Test
-    void membersTogetherAnswerAsOneServer() throws Exception {
+    void historyIsLinearizableUnderRandomFaults() throws Exception {
         for (int i = 0; SECONDS >= 60 && i < ClusterProcesses.COUNT; i++) {
             clocks.add(AdjustableWallClock.of(folder.resolve("n" + i)));
         }
@@ -54,7 +55,7 @@ class ClusterLinearizabilityTest {
         }
     }
 
-    /** Hosts of their own for the members; null if this machine does not allow them. */
+    /** Returns a network namespace for each member, or null if this machine does not allow namespaces. */
     private static @Nullable NetworkNamespaces hosts() {
         try {
             return new NetworkNamespaces(ClusterProcesses.COUNT);

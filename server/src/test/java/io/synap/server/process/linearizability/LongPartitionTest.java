@@ -160,7 +160,9 @@ class LongPartitionTest {
         }
     }
 
-    /** The worker that waited for the list has disconnected, which its member could not tell the leader. */
+    /**
+     * The client that was blocked on the list has disconnected, and its partitioned member could not notify the leader.
+     */
     private void checkThatMemberIsGivenUp(ClusterProcesses members, int victim, String name, String list) {
         if (members.isReady(victim)) {
             violations.add(name + ": the member that is cut off passes its readiness probe");

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds a thread of a member at a {@link PausePoint} through an election. The cluster must answer as one server would, and a quorum must
- * serve again. -Dsynap.seed=N sets the first seed, and -Dsynap.seeds=N their number.
+ * Pauses a thread of a member at a {@link PausePoint} throughout an election. The history must be linearizable, and a
+ * quorum must serve again. -Dsynap.seed=N sets the first seed, and -Dsynap.seeds=N the number of seeds.
  */
 @Tag("ci")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
@@ -81,9 +81,9 @@ class PausePointTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
-    /** Without -Dsynap.seeds, the schedule of the known fault that loses a write. */
+    /** Without -Dsynap.seeds, runs the schedule of the known fault that loses a write. */
     @Test
-    void aThreadThatIsHeldThroughAnElectionLosesNothing() throws Exception {
+    void threadPausedDuringAnElectionCausesNoLostWrite() throws Exception {
         Long seeds = Long.getLong("synap.seeds");
         long first = TestSeed.get();
         run(
@@ -96,7 +96,7 @@ class PausePointTest {
 
     @Test
     @Tag("nightly")
-    void theSchedulesOfTheKnownFaultsLoseNothing() throws Exception {
+    void schedulesOfKnownRatisRacesCauseNoLostWrite() throws Exception {
         run(Stream.concat(
                         Stream.of(Fault.values()).map(Fault::firstSchedule),
                         Stream.of(PauseSchedule.of(JOINER_LOSES_LEADER)))
@@ -139,7 +139,7 @@ class PausePointTest {
     @ParameterizedTest
     @EnumSource
     @Tag("nightly")
-    void aSeedFindsEachFaultWithoutTheTermGuard(Fault fault) throws Exception {
+    void eachKnownRatisRaceReproducesWithoutTheTermGuard(Fault fault) throws Exception {
         List<String> violations = new ArrayList<>();
         for (PauseSchedule each : fault.schedules().limit(ATTEMPTS_MAX).toList()) {
             Path own = folder.resolve("seed" + each.seed());
@@ -163,7 +163,7 @@ class PausePointTest {
 
     @ParameterizedTest
     @EnumSource
-    void eachPausePointNamesAMethod(PausePoint point) throws ClassNotFoundException {
+    void eachPausePointRefersToAnExistingMethod(PausePoint point) throws ClassNotFoundException {
         Class<?> owner =
                 Class.forName(point.owner.replace('/', '.'), false, getClass().getClassLoader());
 

@@ -17,7 +17,7 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void aReadOfAnOldValueIsFound() {
+    void staleReadIsNotLinearizable() {
         history.wrote("a", 0, 1);
         history.wrote("b", 2, 3);
         history.read("a", 4, 5);
@@ -25,7 +25,7 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void aValueThatWasSeenCannotDisappear() {
+    void readingOldValueAfterNewValueIsNotLinearizable() {
         history.wrote("a", 0, 1);
         history.mayHaveWritten("b", 2);
         history.read("b", 3, 4);
@@ -34,7 +34,7 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void longHistoriesAreChecked() {
+    void validHistoryOf20000OperationsIsLinearizable() {
         for (int i = 0; i < 20_000; i += 2) {
             history.wrote("a" + i, 10L * i, 10L * i + 25);
             history.read("a" + i, 10L * i + 12, 10L * i + 30);
@@ -46,14 +46,14 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void aLostWriteIsFound() {
+    void lostWriteIsNotLinearizable() {
         history.wrote("a", 0, 1);
         history.read(null, 2, 3);
         assertThat(history.isLinearizable()).isFalse();
     }
 
     @Test
-    void aWriteWithoutAReplyCanHappenLateOrNever() {
+    void unacknowledgedWriteMayTakeEffectLateOrNever() {
         history.wrote("a", 0, 1);
         history.mayHaveWritten("b", 2);
         history.read("a", 3, 4);

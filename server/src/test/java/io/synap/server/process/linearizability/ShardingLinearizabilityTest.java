@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Clients use two groups of three members while shards move between them, and leaders are killed or paused; afterwards the cluster must
- * have answered as one server would. -Dsynap.seconds=N sets for how long, and -Dsynap.seed=N the faults.
+ * Clients use two shard groups of three members while shards migrate and leaders are killed or paused. The history must
+ * be linearizable. -Dsynap.seconds=N sets the duration, and -Dsynap.seed=N the faults.
  */
 @Tag("nightly")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
@@ -56,7 +56,7 @@ class ShardingLinearizabilityTest {
     private volatile boolean over;
 
     @Test
-    void groupsTogetherAnswerAsOneServer() throws Exception {
+    void historyIsLinearizableDuringShardMigrationAndLeaderFaults() throws Exception {
         try (ClusterProcesses first = new ClusterProcesses(Files.createDirectory(folder.resolve("1")));
                 ClusterProcesses second = new ClusterProcesses(Files.createDirectory(folder.resolve("2")))) {
             int leader = first.write("ready", "yes");
@@ -151,7 +151,7 @@ class ShardingLinearizabilityTest {
         return group.http(member, "POST", "/cluster/move", "{\"shard\":" + shard + ",\"group\":" + to + "}");
     }
 
-    /** A client that is refused asks any other server, so that it also meets those that have given a shard away. */
+    /** A rejected client retries on any other server, so that it also reaches former owners of a shard. */
     private void use(List<ClusterProcesses> groups, ClusterWorkload.Use use, Random random) {
         while (!over) {
             ClusterProcesses group = groups.get(random.nextInt(2));

@@ -54,7 +54,7 @@ class PlantedSecretsTest {
     }
 
     @Test
-    void nothingShowsThem(@TempDir Path folder) throws IOException, InterruptedException {
+    void secretsNeverAppearInLogsResponsesDataFilesOrBackups(@TempDir Path folder) throws IOException, InterruptedException {
         Path data = folder.resolve("data");
         Path key = Files.writeString(folder.resolve("admin"), ADMIN + "\n");
         Path collectorKey = Files.writeString(folder.resolve("collector"), "Bearer planted-collector-key");
@@ -107,7 +107,10 @@ class PlantedSecretsTest {
         }
     }
 
-    /** Uses them in every way, also wrong ones. Answers that repeat a secret on purpose are not kept. */
+    /**
+     * Uses valid and invalid secrets in every supported way. Responses that return a secret by design are not
+     * collected.
+     */
     private void useSecrets(ServerProcess server, Map<String, String> shown) throws IOException, InterruptedException {
         String admin = "Bearer " + ADMIN;
         String user = "{\"username\":\"anna\",\"password\":\"" + PASSWORD + "\",\"roles\":[\"admin\"]}";

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a running server tells about the requests it got: its log, its lists, its counts. */
+/** Tests how a running server reports its requests in logs, lists and counters. */
 class RequestObservabilityTest {
     private static final String SECRET = "s3cret-value";
     private static final String KEY = "user-7-token";
@@ -35,7 +35,7 @@ class RequestObservabilityTest {
 
     @Test
     @Tag("ci")
-    void logLinesCarryTheRequestIdAndNothingThatIsStored() throws Exception {
+    void logLinesContainRequestIdButNoKeysOrValues() throws Exception {
         List<JsonNode> lines = new ArrayList<>();
         String log;
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "logging.level=debug")) {
@@ -79,7 +79,7 @@ class RequestObservabilityTest {
 
     @Test
     @Tag("ci")
-    void linesAboutTheRedisProtocolHaveTheIdsOfTheirTrace() throws Exception {
+    void respLogLinesContainTraceAndSpanIds() throws Exception {
         try (MockHttpServer collector = MockHttpServer.responding(200, "");
                 ServerProcess server = ServerProcess.startTraced(collector.url(), folder.resolve("data"))) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.respPort())) {
@@ -98,7 +98,7 @@ class RequestObservabilityTest {
     }
 
     @Test
-    void listsAndCountsAreOfAllTransports() throws Exception {
+    void monitoringListsAndCountersCoverRespAndHttp() throws Exception {
         try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 RespClient resp = new RespClient(server.respPort())) {
             resp.call("SET", "a", "1");

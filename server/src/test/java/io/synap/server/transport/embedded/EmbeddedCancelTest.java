@@ -21,10 +21,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Waits of a client in the server's process end with a cancel, and with their future. */
+/** A blocking call of an embedded client ends when the call or its future is cancelled. */
 class EmbeddedCancelTest {
     @Test
-    void cancelledWaitTakesNothing(@TempDir Path folder) throws Exception {
+    void cancelledBlockingPopConsumesNoElement(@TempDir Path folder) throws Exception {
         TestServer server = TestServer.start(SynapConfig.load(
                 null, Map.of(), List.of("persistence.dir=" + folder, "http.enabled=false", "resp.enabled=false")));
         Transport transport = server.transport();

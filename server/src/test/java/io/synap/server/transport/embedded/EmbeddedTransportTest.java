@@ -79,7 +79,7 @@ class EmbeddedTransportTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"os", "everysec", "always"})
-    void whatOneThreadHasWrittenAllOthersRead(String fsync) throws Exception {
+    void writesOfOneThreadAreVisibleToAllOtherThreads(String fsync) throws Exception {
         TestServer server = server("persistence.fsync=" + fsync, "persistence.segment_bytes=4mb");
         try (SynapClient client = client(server)) {
             int threads = 8;
@@ -127,7 +127,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void callsOfOneThreadAreExecutedInTheirOrderThoughNoneIsAwaited() throws Exception {
+    void asyncCallsFromOneThreadExecuteInOrder() throws Exception {
         TestServer server = server("persistence.fsync=always", "persistence.segment_bytes=4mb");
         try (SynapClient client = client(server)) {
             int threads = 16;
@@ -164,7 +164,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void callsThatFollowCallsForEverFillNoStack() throws Exception {
+    void longChainOfAsyncCallsDoesNotOverflowTheStack() throws Exception {
         TestServer server = server("persistence.enabled=false");
         try (SynapClient client = client(server)) {
             CompletableFuture<Integer> done = new CompletableFuture<>();
@@ -205,7 +205,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void largeValuesComeWhole() throws Exception {
+    void largeValuesRoundTrip() throws Exception {
         TestServer server = server();
         try (SynapClient client = client(server)) {
             byte[] large = new byte[3_000_000];
@@ -222,7 +222,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void aPollIsAnsweredByWhatAnotherThreadPublishes() throws Exception {
+    void longPollReceivesMessagePublishedByAnotherThread() throws Exception {
         TestServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
@@ -241,7 +241,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void aPollThatGetsNothingEndsInItsTime() throws Exception {
+    void longPollOnEmptyQueueReturnsAfterWaitTime() throws Exception {
         TestServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
@@ -275,7 +275,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void closingTheClientEndsWhatIsUnderWay() throws Exception {
+    void closingTheClientCancelsInFlightCalls() throws Exception {
         TestServer server = server();
         try {
             SynapClient client = client(server);
@@ -301,7 +301,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void closingTheServerEndsItsClients() throws Exception {
+    void closingTheServerFailsPendingCallsAndStopsClientThreads() throws Exception {
         // The shared servers of other tests have such threads too.
         var before = Thread.getAllStackTraces().keySet();
         TestServer server = server();
@@ -321,7 +321,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void aServerThatStopsUnderLoadAnswersEveryCall() throws Exception {
+    void shutdownUnderLoadCompletesEveryCallAndKeepsAcknowledgedWrites() throws Exception {
         TestServer server = server("persistence.fsync=always", "persistence.segment_bytes=4mb");
         SynapClient client = client(server);
         List<CompletableFuture<Void>> calls = new CopyOnWriteArrayList<>();
@@ -401,7 +401,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void subscribersOfChannelsHearEachOtherWhateverTheirLane() throws Exception {
+    void pubSubMessagesReachSubscribersOnAllTransportsInPublisherOrder() throws Exception {
         TestServer server = server();
         List<Transport> transports = new ArrayList<>();
         try (SynapClient client = client(server)) {
@@ -450,7 +450,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void aSubscriptionThatIsRefusedEndsWithTheReason() throws Exception {
+    void subscriptionToMissingQueueEndsWithQueueNotFound() throws Exception {
         TestServer server = server();
         try (Transport transport = server.transport()) {
             Listener listener = new Listener();

@@ -43,7 +43,7 @@ final class ServerCloseTest {
     }
 
     @Test
-    void aServerThatIsClosedAgainLeavesTheNextOneAlone() throws Exception {
+    void secondCloseDoesNotAffectNewServerOnSameDirectory() throws Exception {
         SynapServer first = server();
         try (SynapClient client = client(first)) {
             client.kv().blocking().set("first", "1");
@@ -67,7 +67,7 @@ final class ServerCloseTest {
     }
 
     @Test
-    void itMayBeClosedByManyThreadsAndByWhatFollowsACall() throws Exception {
+    void closeIsSafeFromConcurrentThreadsAndCompletionCallbacks() throws Exception {
         SynapServer server = server();
         try (SynapClient client = client(server)) {
             CompletableFuture<Void> closed =
@@ -85,7 +85,7 @@ final class ServerCloseTest {
     }
 
     @Test
-    void aStartThatIsRefusedLeavesNoThreads() throws Exception {
+    void failedStartupLeaksNoThreads() throws Exception {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         SynapConfig open = SynapConfig.load(
                 null,
@@ -97,7 +97,7 @@ final class ServerCloseTest {
     }
 
     @Test
-    void aStartThatIsInterruptedLeavesTheFolderFree() throws Exception {
+    void interruptedStartupReleasesTheDataDirectory() throws Exception {
         Thread.currentThread().interrupt();
         assertThatThrownBy(this::server).isInstanceOf(IOException.class);
         assertThat(Thread.interrupted()).isTrue();

@@ -92,7 +92,7 @@ class TransportParityTest {
 
     @ParameterizedTest
     @EnumSource
-    void changesOfKeysAreTold(Way way) throws Exception {
+    void keyWatchDeliversChangesEmbeddedAndOverTheNetwork(Way way) throws Exception {
         TestServer server = server();
         try (SynapClient client = way.client(server)) {
             Collected<WireEvent> changes = new Collected<>(3);
@@ -117,7 +117,7 @@ class TransportParityTest {
 
     @ParameterizedTest
     @EnumSource
-    void queuesAndTheirWorkers(Way way) throws Exception {
+    void queuesAndWorkersWorkEmbeddedAndOverTheNetwork(Way way) throws Exception {
         TestServer server = server();
         try (SynapClient client = way.client(server)) {
             BlockingQueues<String> queues = client.queues().blocking();

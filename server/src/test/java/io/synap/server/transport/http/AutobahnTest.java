@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Autobahn test suite against the echo: all of its cases, but for compression, which {@link WebSocketCompressionTest}
- * has and this packaging of the suite has not. It runs under Jython in a process of its own, with {@code .ci/nightly autobahn}.
+ * Runs the Autobahn test suite against the echo endpoint. This packaging of the suite lacks the compression cases;
+ * {@link WebSocketCompressionTest} covers compression. The suite runs under Jython in a separate process, with
+ * {@code .ci/nightly autobahn}.
  */
 @Tag("nightly")
 final class AutobahnTest {
@@ -31,7 +32,7 @@ final class AutobahnTest {
 
     @Test
     @Timeout(1800)
-    void allCasesPass() throws Exception {
+    void webSocketEchoPassesTheAutobahnConformanceSuite() throws Exception {
         // The suite sends and awaits messages of up to 16 MiB.
         WebSocketSettings large =
                 new WebSocketSettings(true, 64 * MIB, 128L * MIB, 256L * MIB, 10, 64, 30_000, 90_000, 120_000, true);

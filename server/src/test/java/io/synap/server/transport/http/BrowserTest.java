@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BrowserTest {
     private static final Pattern EXAMPLE = Pattern.compile("```js\n(.*?)```", Pattern.DOTALL);
 
-    /** Everything that a page of another site can try; it tells how each attempt ended. */
+    /** A cross-site page that tries every kind of request and reports each outcome. */
     private static final String FOREIGN = """
         <script>
         const at = "localhost:15500";
@@ -82,7 +82,7 @@ final class BrowserTest {
         MockHttpServer.respond(exchange, 200, html);
     }
 
-    /** Shows a page, in which the server's port is that of the test. */
+    /** Serves a page, with the server port replaced by that of the test server. */
     private void page(String path, String html) {
         String here = html.replace("localhost:15500", "localhost:" + server.port());
         pages.addHandler(path, exchange -> answer(exchange, here));
@@ -95,7 +95,7 @@ final class BrowserTest {
                 .start();
     }
 
-    /** A browser without a window; the test is skipped if there is none. */
+    /** Returns the command for a headless browser. Skips the test if no browser is installed. */
     static ProcessBuilder command(Path profile, String url, String... options) {
         Path program = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                 .map(folder -> Path.of(folder, "chromium"))
@@ -160,7 +160,7 @@ final class BrowserTest {
     }
 
     @Test
-    void aPageOfAnotherSiteCanDoNothing(@TempDir Path profile) throws IOException {
+    void crossSitePageCannotReadWriteOrSubscribe(@TempDir Path profile) throws IOException {
         server.send("PUT /api/v1/kv/secret", "s");
         server.send("POST /queue/mail", "{}");
         server.send("POST /queue/mail/publish", "{\"payload\":\"m\"}");

@@ -29,7 +29,7 @@ final class CanonicalApiTest {
                 .asText();
     }
 
-    /** One member of each item, on all pages. */
+    /** Returns the given JSON field of each item, across all pages. */
     private List<String> all(String target, String member) {
         List<String> values = new ArrayList<>();
         JsonNode page = server.get(target).ok();
@@ -45,7 +45,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void compatibleRoutesIgnoreWhatTheyDoNotKnow() {
+    void compatibilityRoutesIgnoreUnknownParameters() {
         server.post("/queue/lenient", "{}").ok();
         server.post("/queue/lenient/publish?cache__bust=1", "{\"payload\":\"x\",\"type\":\"email\"}")
                 .ok();
@@ -58,7 +58,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void anEmptyBatchDoesNotHideThePayload() {
+    void payloadIsPublishedWhenMessagesArrayIsEmpty() {
         assertThat(published("{\"payload\":\"one\",\"messages\":[]}")).isEqualTo("one");
     }
 
@@ -76,7 +76,7 @@ final class CanonicalApiTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"[1,2,3]", "[]", "\"123\"", "\"\"", "null", "12345678901234567890123", "1.10", "{\"a\":[0]}"})
-    void aPayloadOfTypeJsonComesBackAsItWasSent(String json) {
+    void jsonTypedPayloadRoundTripsUnchanged(String json) {
         server.send("PUT", queue, "{}").ok();
         server.post(queue + "/messages", "{\"type\":\"json\",\"payload\":" + json + "}")
                 .ok();
@@ -85,7 +85,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void commandsByNameTakeTheTypeToo() {
+    void commandEnvelopeAcceptsThePayloadType() {
         server.send("PUT", queue, "{}").ok();
         server.post("/api/v1/command", """
             {"command":"queue.mpublish","payload":{"queue":"%s","type":"json","messages":[{"payload":[1,2,3]}]}}\
@@ -110,7 +110,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void allOtherValuesAreJsonWithoutAType() {
+    void kvListAndStreamValuesKeepNumberArraysAsJsonByDefault() {
         server.send("PUT", "/api/v1/kv/" + name, "{\"value\":[1,2,3]}", "Content-Type", "application/json")
                 .ok();
         server.post("/api/v1/lists/l" + name + "/rpush", "{\"values\":[[1,2,3]]}")
@@ -125,7 +125,7 @@ final class CanonicalApiTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 700_000})
-    void storedDataIsNotTranslated(int paddingChars) {
+    void canonicalFieldRenamingLeavesUserDataUnchanged(int paddingChars) {
         String data = "{\"timestamp\":1.10,\"data\":[{\"timestamp\":2}],\"text\":\"\\\\\\\"}],\\\\"
                 + "x".repeat(paddingChars) + "\"}";
         server.send("PUT", room, "{}").ok();
@@ -178,7 +178,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void metricsTakeCanonicalNamesInRangesFiltersAndTheOrder() {
+    void metricRoutesAcceptCanonicalNamesInRangesFiltersAndSorting() {
         String project = server.newProject();
         String range = "?project=" + project + "&from_ms=1767225600000&to_ms=1767229200000";
 
@@ -201,7 +201,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void aBodyTakesCanonicalNames() {
+    void requestBodyAcceptsCanonicalFieldNames() {
         String anomalies = "/api/v1/projects/" + server.newProject() + "/anomalies";
 
         assertThat(server.post(anomalies, "{\"from_ms\":1767225600000,\"to_ms\":1767229200000}")
@@ -221,12 +221,12 @@ final class CanonicalApiTest {
                 "/api/v1/auth/users?created_at__gte=1",
                 "/queue/list?created_at__gte=1"
             })
-    void aFilterThatAListCannotApplyIsRefused(String target) {
+    void unsupportedListFilterIsRejected(String target) {
         assertThat(server.get(target).code()).isEqualTo("INVALID_ARGUMENT");
     }
 
     @Test
-    void aSubscriptionRefusesTheFiltersOfThePageAtItsPath() {
+    void sseSubscriptionRejectsListFilters() {
         server.send("PUT", room, "{}").ok();
 
         assertThat(server.send("HEAD", room + "/events?time_ms__gte=1", "", "Accept", "text/event-stream")
@@ -235,7 +235,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void theHotRoutesAreNotTranslated() {
+    void hotPathRoutesNeedNoResponseRewriting() {
         assertThat(
                         TestRoutes.all().stream()
                                 .filter(

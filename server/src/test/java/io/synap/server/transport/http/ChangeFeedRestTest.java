@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The change feed in pages. */
+/** Tests paginated reads of the change feed over REST. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChangeFeedRestTest {
     private static final Pattern CURSOR = Pattern.compile("'cursor':'([A-Za-z0-9_-]+)'");
@@ -54,7 +54,7 @@ final class ChangeFeedRestTest {
     }
 
     @Test
-    void aClientReadsFromItsCursorOn() throws Exception {
+    void readReturnsChangesAfterTheCursor() throws Exception {
         try (HttpServerFixture server = start()) {
             String begin = server.ask("GET /api/v1/changes", "");
             assertThat(shown(begin)).isEqualTo("200 {'data':[],'metadata':{'limit':100,'cursor':#}}");
@@ -82,7 +82,7 @@ final class ChangeFeedRestTest {
     }
 
     @Test
-    void aPageIsWaitedForAndOthersAreServedMeanwhile() throws Exception {
+    void longPollWaitsForMatchingChangeWithoutBlockingOtherRequests() throws Exception {
         try (HttpServerFixture server = start()) {
             CompletableFuture<HttpResponse<String>> page = server.sendAsync(
                     "GET /api/v1/changes?match=b&wait_ms=20000",
@@ -98,7 +98,7 @@ final class ChangeFeedRestTest {
     }
 
     @Test
-    void whatIsWrongIsSaid() throws Exception {
+    void invalidArgumentsAndExpiredCursorReturnSpecificErrors() throws Exception {
         try (HttpServerFixture server = start()) {
             assertThat(server.ask("GET /api/v1/changes?cursor=nonsense", ""))
                     .startsWith("400")
@@ -124,7 +124,7 @@ final class ChangeFeedRestTest {
     }
 
     @Test
-    void withoutPersistenceThereIsNoFeed() {
+    void changeFeedReturns501WithoutPersistence() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             assertThat(server.ask("GET /api/v1/changes", "")).startsWith("501").contains("persistence.enabled");
         }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Collections, scripts and transactions by name and by route. */
+/** Tests collections, scripts and transactions through named commands and REST routes. */
 class CollectionHandlersTest {
     private static final String BYTE = "{'value_base64':'/w==','encoding':'base64'}";
     private static final HttpServerFixture server = new HttpServerFixture();
@@ -40,25 +40,25 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void everyCommandHasItsResult() throws IOException {
+    void everyCollectionCommandReturnsItsExpectedResult() throws IOException {
         assertThat(differences(post, false)).isEmpty();
     }
 
     @Test
-    void byTextEveryWriteIsExecutedOnce() throws IOException {
+    void retriedWriteOverJsonWebSocketIsExecutedOnce() throws IOException {
         try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new IdempotencySessionId(1, 1))) {
             assertThat(differences(speaker, true)).isEmpty();
         }
     }
 
     @Test
-    void byProtobufEveryWriteIsExecutedOnce() throws IOException {
+    void retriedWriteOverProtobufIsExecutedOnce() throws IOException {
         try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(2, 2))) {
             assertThat(differences(speaker, true)).isEmpty();
         }
     }
 
-    /** @param repeats whether each write is sent twice with its number */
+    /** @param repeats whether each write is sent twice with the same sequence number */
     private static List<String> differences(SessionTestClient speaker, boolean repeats) throws IOException {
         List<String> wrong = new ArrayList<>();
         long number = 0;
@@ -79,7 +79,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aRepeatNeedsTheSameCommandAndAResultThatWasKept() throws IOException {
+    void retryFailsIfCommandDiffersOrResultIsNotCached() throws IOException {
         String large = "'" + "x".repeat(20_000) + "'";
         ask("list.rpush {'key':'l','values':[" + large + ",'b','c']}");
         assertThat(post.ask(1, 1, "list.lpop {'key':'l'}")).contains(large);
@@ -92,7 +92,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void bytesThatAreNotTextSurvive() throws IOException {
+    void binaryKeysFieldsAndValuesRoundTripAsBase64() throws IOException {
         assertThat(server.ask("PUT /api/v1/hashes/%FF/fields/%FF", "{'value_base64':'/w=='}"))
                 .contains("'key':" + BYTE, "'field':" + BYTE);
         assertThat(ask("hash.getall {'key':" + BYTE + "}"))
@@ -103,7 +103,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aRedisCommandUsesItsDatabaseForOneRequest() throws IOException {
+    void databaseArgumentOfRedisCallAppliesToThatRequestOnly() throws IOException {
         String push = "redis.call {'args':['RPUSH','l','a'],'database':3}";
         assertThat(post.ask(20, 0, push)).isEqualTo("{'result':1}");
         assertThat(post.ask(20, 0, push)).isEqualTo("{'result':1}");
@@ -122,7 +122,7 @@ class CollectionHandlersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10_000_000})
-    void errorOfAScriptThatHasWrittenInvitesNoRetry(int steps) throws IOException {
+    void scriptErrorAfterAWriteIsNotRetryable(int steps) throws IOException {
         String call = "redis.call {'args':['EVAL','%s return redis.error_reply([[OOM no memory]])',0]}";
 
         assertThat(ask(call.formatted(""))).isEqualTo("OUT_OF_MEMORY");
@@ -132,7 +132,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void errorOfAScriptThatHasPublishedInvitesNoRetry() throws IOException {
+    void scriptErrorAfterAPublishIsNotRetryable() throws IOException {
         String call = "redis.call {'args':['EVAL','redis.call([[PUBLISH]], [[news]], 1) return redis.error_reply([[OOM"
                 + " no]])',0]}";
 
@@ -144,7 +144,7 @@ class CollectionHandlersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
-    void aReadInSlicesLeavesOtherClientsInTheirDatabase(String read) throws IOException {
+    void timeSlicedReadDoesNotChangeTheDatabaseOfOtherClients(String read) throws IOException {
         ask("kv.set {'key':'own','value':'zero'}");
         ask("redis.call {'args':['EVAL','for i=1,1e5 do redis.call([[SET]], i, i) end"
                 + " for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':9}");
@@ -164,7 +164,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aRedisReplyIsReturnedInItsEncoding() throws IOException {
+    void redisCallReturnsRawResp2OrResp3OnRequest() throws IOException {
         ask("sortedset.zadd {'key':'z','member':'m','score':'inf'}");
         assertThat(encoded("'ZSCORE','z','m'", 2)).isEqualTo("$3 inf ");
         assertThat(encoded("'ZSCORE','z','m'", 3)).isEqualTo(",inf ");
@@ -184,7 +184,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void serverCommandsRunIfTheyNeedNoConnection() throws IOException {
+    void redisCallAllowsOnlyServerCommandsThatNeedNoConnection() throws IOException {
         assertThat(ask("redis.call_ro {'args':['PING']}")).isEqualTo("{'result':'PONG'}");
         assertThat(ask("script.eval {'script':'return redis.call([[PING]], [[hello]])'}"))
                 .contains("'hello'");
@@ -231,7 +231,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void popsWaitForTheirKeys() throws IOException {
+    void blockingPopsWaitUntilAnElementIsAdded() throws IOException {
         var element = later("list.blpop {'keys':['no','l'],'wait_ms':60000}");
         server.awaitWaiters(2);
         var member = later("sortedset.bzpopmin {'keys':['z'],'wait_ms':60000}");
@@ -255,7 +255,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void longCommandsRunInSlicesAndLongResultsAreRefused() throws IOException {
+    void longCommandsAreTimeSlicedAndOversizedRepliesAreRejected() throws IOException {
         for (int part = 0; part < 3; part++) {
             String members = IntStream.range(part * 1000, part * 1000 + 1000)
                     .mapToObj(i -> "'m" + i + "'")
@@ -278,7 +278,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aLongScriptLetsOthersRunUntilItIsKilled() throws IOException {
+    void endlessScriptCanBeKilledByAnotherRequest() throws IOException {
         var endless = later("script.eval {'script':'while true do end'}");
         while (ask("script.kill {}").contains("false")) {
             assertThat(endless).isNotDone();
@@ -287,7 +287,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void functionsAreLoadedAndCalledByTheirArguments() throws IOException {
+    void functionLoadAndFcallWorkThroughRedisCall() throws IOException {
         String load = "{'args':['FUNCTION','LOAD','#!lua name=l\\n"
                 + "redis.register_function([[one]],function() return 1 end)']}";
         assertThat(ask("transaction.run {'commands':[{'command':'redis.call','payload':" + load + "}]}"))
@@ -297,7 +297,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void queuedWritesAreOneStepAndOthersAreExecutedAtOnce() throws IOException {
+    void multiQueuesOnlyTheWritesOfItsOwnClientId() throws IOException {
         assertThat(ask("kv.set {'key':'k','value':'1','client_id':'c'}")).contains("'written':true");
         ask("transaction.multi {'client_id':'c'}");
         assertThat(ask("kv.incr {'key':'k','client_id':'c'}")).contains("'queued':true");
@@ -308,7 +308,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aChangeOfAWatchedCollectionAborts() throws IOException {
+    void changeToWatchedHashAbortsTheTransaction() throws IOException {
         ask("hash.set {'key':'h','field':'a','value':'1'}");
         ask("transaction.watch {'keys':['h'],'client_id':'c'}");
         ask("transaction.multi {'client_id':'c'}");
@@ -319,7 +319,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void anEventInAWatchedRoomAborts() throws IOException {
+    void appendToWatchedStreamAbortsTheTransaction() throws IOException {
         ask("stream.create {'room':'r'}");
         String append =
                 "transaction.run {'watch_rooms':{'r':0,'absent':0},'commands':[{'command':'stream.publish','payload':"
@@ -336,7 +336,7 @@ class CollectionHandlersTest {
                 "'redis.call','payload':{'args':['QPUBLISH','full','job']}",
                 "'script.eval','payload':{'script':'redis.pcall([[QPUBLISH]], [[full]], 1)'}"
             })
-    void aTransactionRemovesNothingAfterARefusalForCapacity(String publish) throws IOException {
+    void transactionDeletesNothingAfterPublishToFullQueueFails(String publish) throws IOException {
         ask("redis.call {'args':['QCREATE','full','MAXLEN',1]}");
         ask("redis.call {'args':['QPUBLISH','full','first']}");
         ask("list.rpush {'key':'jobs','values':['job']}");
@@ -398,7 +398,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void anAdmittedTransactionExecutesItsFirstWriteToo() throws IOException {
+    void admittedTransactionCompletesEvenIfItExceedsTheMemoryLimit() throws IOException {
         DataMemoryBudget budget = server.node().budget();
         long usual = budget.maxBytes();
         budget.change(budget.usedBytes() + 10_000, EvictionPolicy.NOEVICTION);
@@ -412,7 +412,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aTransactionCanSettleAMessageAndReadALargeValue() throws IOException {
+    void transactionCanAckAMessageAndReadALargeValue() throws IOException {
         String large = "'" + "x".repeat(20_000) + "'";
         ask("kv.set {'key':'large','value':" + large + "}");
         ask("queue.create {'queue':'q'}");

@@ -27,7 +27,7 @@ final class CommandEnvelopeTest {
         server.close();
     }
 
-    /** What the payload of the answer is, or the code when it failed. */
+    /** Returns the response payload, or the error code if the command failed. */
     private String command(String name, String payload) {
         String answer = server.ask(
                 "POST /api/v1/command", "{'command':'" + name + "','request_id':'r','payload':" + payload + "}");
@@ -54,7 +54,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void shapesMatchTheCompatibleApi() {
+    void responseFormatsMatchTheCompatibleApi() {
         command("kv.flushall", "{}");
         talk("""
             kv.flushall {}                                            -> {'flushed':0}
@@ -113,9 +113,9 @@ final class CommandEnvelopeTest {
             """);
     }
 
-    /** A field that a command does not read does not fail it, but is named. */
+    /** An unknown field does not fail the command, but is listed in {@code ignored}. */
     @Test
-    void unknownFieldsAreNamed() {
+    void unknownFieldsAreListedAsIgnored() {
         String done = "200 {'success':true,'request_id':'r','payload':";
         assertThat(
                         server.ask(
@@ -137,9 +137,9 @@ final class CommandEnvelopeTest {
                 .endsWith(",'error':null,'code':null,'ignored':['pairs.tll']}");
     }
 
-    /** What is not there is an answer for the hivellm/synap-compatible API's clients, and no error. */
+    /** Clients of the hivellm/synap-compatible API expect a normal response for a missing queue, not an error. */
     @Test
-    void anAbsentQueueIsAnEmptyOne() {
+    void missingQueueIsTreatedAsEmpty() {
         talk("""
             queue.consume {'queue':'none','consumer_id':'c'}          -> {'message':null}
             queue.delete {'queue':'none'}                             -> {'success':false,'deleted':false,'queue':'none','messages':0}
@@ -149,7 +149,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void everyCommandOfRedisHasItsForm() {
+    void redisStringAndExpiryCommandsHaveEnvelopeEquivalents() {
         talk("""
             kv.setnx {'key':'r','value':'1'}                          -> {'success':true,'key':'r','written':true,'version':#}
             kv.setnx {'key':'r','value':'2'}                          -> {'success':true,'key':'r','written':false,'version':#}
@@ -183,7 +183,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void setUnderstandsConditionsAndDeadlines() {
+    void setSupportsConditionsAndExpiry() {
         long began = System.currentTimeMillis();
         talk("""
             kv.set {'key':'o','value':'1','nx':true}                          -> {'success':true,'key':'o','written':true,'version':#}
@@ -217,7 +217,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void bytesThatAreNoTextSaySo() {
+    void nonUtf8ValueIsReturnedAsBase64() {
         talk("""
             kv.set {'key':'bin','value_base64':'/wA='}                -> {'success':true,'key':'bin','written':true,'version':#}
             kv.get {'key':'bin'}                                      -> {'value_base64':'/wA=','encoding':'base64'}
@@ -226,7 +226,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void failuresAreInsideAndMalformedJsonIsNot() {
+    void commandErrorsReturn200ButMalformedJsonReturns400() {
         assertThat(server.ask("POST /api/v1/command", "{'command':'kv.gett','payload':{},'more':1}"))
                 .startsWith("200 {'success':false,'request_id':#")
                 .contains("nearest are kv.get")

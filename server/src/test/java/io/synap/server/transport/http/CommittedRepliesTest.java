@@ -80,7 +80,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void everyAnswerOverHttpWaitsForTheMajority() {
+    void everyHttpResponseWaitsForQuorumCommit() {
         for (String line : CommandSamples.lines()) {
             int space = line.indexOf(' ');
             String answer = server.ask(
@@ -91,7 +91,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void everyAnswerOverAWebSocketWaitsForTheMajority() throws IOException {
+    void everyWebSocketReplyWaitsForQuorumCommit() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             for (String line : CommandSamples.lines()) {
                 int space = line.indexOf(' ');
@@ -114,7 +114,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void everyEventWaitsForTheMajority() throws IOException {
+    void everySubscriptionEventWaitsForQuorumCommit() throws IOException {
         server.ask("POST /api/v1/command", "{'command':'stream.create','payload':{'room':'r'}}");
         server.ask("POST /api/v1/command", "{'command':'queue.create','payload':{'queue':'q'}}");
         try (RawWebSocketClient writer = RawWebSocketClient.open(server, "/ws");
@@ -147,7 +147,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void aHalfCloseEndsWaitsAtOnceAndTheConnectionAfterTheCommit() throws IOException {
+    void halfCloseCancelsBlockingCallsButDeliversPendingReplyAfterCommit() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             client.command("list.blpop", "{'keys':['l'],'wait_ms':600000}");
             server.awaitWaiters(1);
@@ -167,7 +167,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void aFormerLeaderAnswersNothingThatItHasRead() throws IOException {
+    void leaderThatLostLeadershipDoesNotReplyToReads() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("kv.set", "{'key':'a','value':'1'}")).contains("'success':true");
             server.majority().depose();
@@ -177,7 +177,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void aReadWaitsForTheWritesThatItHasSeen() throws IOException {
+    void readReplyWaitsUntilObservedWritesAreCommitted() throws IOException {
         List<String> tooEarly = new ArrayList<>();
         try (RawWebSocketClient writer = RawWebSocketClient.open(server, "/ws");
                 RawWebSocketClient reader = RawWebSocketClient.open(server, "/ws")) {
@@ -211,7 +211,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void aCursorContinuesAfterWhatWasCommitted() throws IOException {
+    void changeFeedCursorDoesNotAdvancePastUncommittedWrites() throws IOException {
         try (RawWebSocketClient writer = RawWebSocketClient.open(server, "/ws");
                 RawWebSocketClient reader = RawWebSocketClient.open(server, "/ws")) {
             writer.ask("kv.set", "{'key':'key','value':'before'}");
@@ -228,7 +228,7 @@ class CommittedRepliesTest {
         }
     }
 
-    /** Whether nothing that was sent is answered yet, because only the answer to a ping arrives at once. */
+    /** Returns whether all sent requests are still unanswered, that is, the reply to a ping arrives first. */
     private static boolean isSilent(RawWebSocketClient client) throws IOException {
         for (int i = 0; i < 2; i++) {
             client.send(RawWebSocketClient.FIN | RawWebSocketClient.PING, new byte[0]);

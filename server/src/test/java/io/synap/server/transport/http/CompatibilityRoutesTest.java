@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The hivellm/synap-compatible routes, with its shapes; ' for " and # for what varies. */
+/**
+ * Tests the hivellm/synap-compatible routes and their response formats. In the transcripts, ' stands for " and # for a
+ * variable value.
+ */
 final class CompatibilityRoutesTest {
     private static final String TRANSCRIPT = """
         POST   {}/kv/set {'key':'a','value':'x','nx':false,'extra':1} -> 200 {'success':true,'key':'a','written':true,'version':#}
@@ -41,17 +44,17 @@ final class CompatibilityRoutesTest {
         """;
 
     @Test
-    void shapesMatchTheCompatibleApi() {
+    void responseFormatsMatchTheCompatibleApi() {
         check(TRANSCRIPT.replace("{}/", "/") + UNPREFIXED);
     }
 
     @Test
-    void theyAlsoAnswerUnderThePrefix() {
+    void compatibilityRoutesAlsoWorkUnderApiV1() {
         check(TRANSCRIPT.replace("{}/", "/api/v1/"));
     }
 
     @Test
-    void statsAndRandomKeys() {
+    void statsAndRandomKeyRoutesReturnTheCompatibleFormat() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             assertThat(server.ask("GET /key/randomkey", "")).isEqualTo("200 {'key':null}");
             assertThat(server.ask("POST /kv/set", "{'key':'a','value':1}")).startsWith("200");

@@ -31,7 +31,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void aGroupFromItsMakingToItsEnd() {
+    void consumerGroupLifecycleWorksFromCreateToDelete() {
         talk("""
             POST   /api/v1/consumer-groups/g1 {'topic':'orders','strategy':'range','session_timeout_ms':5000} -> 201 {'success':true,'group_id':'g1','topic':'orders','partition_count':4,'strategy':'range','session_timeout_ms':5000}
             POST   /api/v1/consumer-groups/g1 {'topic':'orders'}                           -> 409 GROUP_EXISTS
@@ -53,7 +53,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void aRoomsExclusiveGroupIsReachedThroughTheRoom() {
+    void exclusiveGroupIsManagedThroughStreamRoutes() {
         makeARoomWithAnEvent("ledger");
         talk("""
             PUT    /api/v1/streams/ledger/groups/audit {'type':'exclusive','lease_ms':5}           -> 400 INVALID_ARGUMENT
@@ -78,7 +78,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void theKindsOfGroupsAreNotMixedUp() {
+    void sharedAndExclusiveGroupsRejectEachOthersOperations() {
         makeARoomWithAnEvent("mixed");
         makeARoomWithAnEvent("other");
         assertThat(transcript.ask("PUT /api/v1/streams/mixed/groups/alone", "{'type':'exclusive'}"))
@@ -99,7 +99,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void aRoomTakesItsExclusiveGroupsAlong() {
+    void deletingAStreamDeletesItsExclusiveGroups() {
         makeARoomWithAnEvent("gone");
         makeARoomWithAnEvent("gone-too");
         talk("""
@@ -115,7 +115,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void aPartitionThatIsMadeAgainIsReadFromItsBeginning() {
+    void recreatedPartitionResetsGroupOffsetAndFencesOldCommits() {
         String events = "POST /api/v1/streams/parted%2F0/events";
         String group = "/api/v1/consumer-groups/of-parted";
         String commit = "{'partition_id':0,'offset':1,'member_id':'m','generation':1}";
@@ -182,7 +182,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void commitsAreFenced() {
+    void offsetCommitsAreFencedByGeneration() {
         talk("""
             POST /api/v1/consumer-groups/g3 {'topic':'orders','strategy':'range'}                                     -> 201 {'success':true,'group_id':'g3','topic':'orders','partition_count':4,'strategy':'range','session_timeout_ms':30000}
             POST /api/v1/consumer-groups/g3/offsets/commit {'partition_id':0,'offset':0}                              -> 200 {'success':true,'partition_id':0,'offset':0,'generation':0}
@@ -211,7 +211,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void whatIsWrongIsRefused() {
+    void invalidGroupRequestsReturnSpecificErrorCodes() {
         talk("""
             POST /api/v1/consumer-groups/w {'topic':'none'}                                   -> 404 TOPIC_NOT_FOUND
             POST /api/v1/consumer-groups/w {'room':'none'}                                    -> 404 ROOM_NOT_FOUND
@@ -234,7 +234,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void aRoomIsReadAsOnePartition() {
+    void groupOnAStreamHasASinglePartition() {
         talk("""
             POST /api/v1/consumer-groups/r1 {'room':'orders/3'}            -> 201 {'success':true,'group_id':'r1','room':'orders/3','partition_count':1,'strategy':'round_robin','session_timeout_ms':30000}
             POST /api/v1/consumer-groups/r1/members {'member_id':'a'}      -> 201 {'member_id':'a','group_id':'r1','room':'orders/3','generation':1,'session_timeout_ms':30000,'partitions':[0]}
@@ -243,7 +243,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void theEnvelopeHasTheSameCommands() {
+    void groupCommandsWorkThroughTheCommandEnvelope() {
         assertThat(transcript.command("group.create", "{'group_id':'e','topic':'orders','strategy':'range'}"))
                 .isEqualTo("{'success':true,'group_id':'e','topic':'orders','partition_count':4,'strategy':'range',"
                         + "'session_timeout_ms':30000}");
@@ -273,7 +273,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void limitsAreSaid() {
+    void exceedingMemberOrGroupLimitReturnsLimitReached() {
         talk(
                 "POST /consumer-groups/full {'topic':'orders'} -> 200"
                     + " {'success':true,'group_id':'full','topic':'orders','partition_count':4,'strategy':'round_robin','session_timeout_ms':30000}");

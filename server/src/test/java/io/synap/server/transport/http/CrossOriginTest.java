@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which web pages may use the server: one rule for all that they can ask, whatever the transport. */
+/** Tests the origin policy, which applies to all browser requests on every transport. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class CrossOriginTest {
     private static final String CLOSE = "\r\nConnection: close\r\n\r\n";
@@ -60,7 +60,7 @@ final class CrossOriginTest {
                 "tauri://localhost",
                 "https://app.example.com:8443"
             })
-    void anAllowedPageMayDoEverythingAndSeesTheAnswers(String origin) throws IOException {
+    void allowedOriginGetsFullAccessAndCorsHeaders(String origin) throws IOException {
         HttpResponse<byte[]> asked = server.send(
                 "OPTIONS /api/v1/kv/k",
                 "",
@@ -101,7 +101,7 @@ final class CrossOriginTest {
                 "null",
                 ""
             })
-    void anotherPageIsRefusedBeforeAnythingHappens(String origin) throws IOException {
+    void disallowedOriginIsRejectedWithoutSideEffects(String origin) throws IOException {
         for (String line : List.of("PUT /api/v1/kv/foreign", "GET /api/v1/kv/k", "HEAD /health", "OPTIONS /health")) {
             HttpResponse<byte[]> answer = server.send(line, "", "origin", origin);
             assertThat(answer.statusCode()).as(line).isEqualTo(403);
@@ -128,7 +128,7 @@ final class CrossOriginTest {
         "same-origin, image, 200, 200",
         "none, document, 200, 200"
     })
-    void whatAPageAsksForWithoutSayingItsOriginMayOnlyRead(String site, String destination, int taking, int reading) {
+    void requestWithoutOriginIsRestrictedBySecFetchHeaders(String site, String destination, int taking, int reading) {
         server.send("PUT /api/v1/kv/read", "x");
         server.send("POST /queue/mail", "{}");
         server.send("POST /queue/mail/publish", "{\"payload\":\"m\"}");
@@ -139,7 +139,7 @@ final class CrossOriginTest {
     }
 
     @Test
-    void headChangesNothing() {
+    void headRequestsHaveNoSideEffects() {
         server.send("POST /queue/heads", "{}");
         server.send("POST /queue/heads/publish", "{\"payload\":\"m\"}");
         for (String prefix : List.of("", "/api/v1")) {
@@ -155,7 +155,7 @@ final class CrossOriginTest {
     }
 
     @Test
-    void aServerWithoutAllowedOriginsTakesNoPage() {
+    void emptyOriginAllowlistRejectsAllCrossOriginRequests() {
         try (HttpServerFixture closed = new HttpServerFixture(List.of())) {
             String[] page = {"origin", "http://localhost:3000"};
             assertThat(closed.send("GET /health", "", page).statusCode()).isEqualTo(403);
@@ -184,13 +184,13 @@ final class CrossOriginTest {
         "http://localhost/health, localhost, 200",
         "http://evil.example/health, localhost, 403"
     })
-    void aNameThatWasMadeToLeadHereIsRefused(String target, String host, int status) throws IOException {
+    void unknownHostIsRejectedToPreventDnsRebinding(String target, String host, int status) throws IOException {
         assertThat(server.exchange("GET " + target + " HTTP/1.1\r\nHost: " + host + CLOSE))
                 .startsWith("HTTP/1.1 " + status);
     }
 
     @Test
-    void aRequestNamesItsHostOnce() throws IOException {
+    void http11RequestRequiresExactlyOneHostHeader() throws IOException {
         assertThat(server.exchange("GET /health HTTP/1.1\r\nHost: localhost\r\nHost: evil.example" + CLOSE))
                 .startsWith("HTTP/1.1 400");
         assertThat(server.exchange("GET /health HTTP/1.1" + CLOSE)).startsWith("HTTP/1.1 400");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator disconnects clients of each transport from each other one. */
+/** An operator can disconnect clients of any transport through any other transport. */
 @Timeout(60)
 class DisconnectTest {
     private final TestHttpClient http = TestHttpClient.offeringHttp2();
@@ -44,7 +44,7 @@ class DisconnectTest {
     }
 
     @Test
-    void aRouteDisconnectsAClientOfRedisProtocol() throws Exception {
+    void restDeleteDisconnectsARespClient() throws Exception {
         try (RespClient client = new RespClient(server.respPort())) {
             String id = String.valueOf(client.call("CLIENT", "ID"));
             assertThat(delete(id).statusCode()).isEqualTo(200);
@@ -55,7 +55,7 @@ class DisconnectTest {
     }
 
     @Test
-    void clientKillClosesAWebSocketAndSaysWhy() throws Exception {
+    void clientKillClosesAWebSocketWithCode4403() throws Exception {
         CompletableFuture<Integer> closed = new CompletableFuture<>();
         WebSocket socket = http.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://" + address + "/ws/pubsub?channels=c"), new WebSocket.Listener() {
@@ -75,7 +75,7 @@ class DisconnectTest {
     }
 
     @Test
-    void theEnvelopeEndsServerSentEvents() throws Exception {
+    void clientKillCommandClosesAnSseStream() throws Exception {
         TestRequest request = TestRequest.to("http://" + address + "/pubsub/live?channels=c");
         try (InputStream events =
                 http.send(request, BodyHandlers.ofInputStream()).body()) {
@@ -111,7 +111,7 @@ class DisconnectTest {
         return http.send(TestRequest.to("http://" + address + "/clients/" + id).delete());
     }
 
-    /** The id of the one connection whose description has that. */
+    /** Returns the id of the only connection whose description matches the pattern. */
     private String idOf(String fact) throws Exception {
         String all = http.send(TestRequest.to("http://" + address + "/clients")).body();
         Matcher matcher = Pattern.compile("\\{[^{}]*\"id\":(\\d+)[^{}]*" + fact).matcher(all);

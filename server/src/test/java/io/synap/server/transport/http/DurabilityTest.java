@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replies wait for the disk where that is asked for, and writes wait for log capacity. */
+/** Replies wait for the fsync when it is requested, and writes wait for log capacity. */
 final class DurabilityTest {
     @TempDir
     Path folder;
@@ -38,7 +38,7 @@ final class DurabilityTest {
     }
 
     @Test
-    void aWriteThatAsksForFsyncIsSyncedWhenItIsAnswered() throws Exception {
+    void writeWithFsyncDurabilityIsSyncedBeforeTheResponse() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.EVERYSEC, engine);
         try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, false)) {
@@ -58,7 +58,7 @@ final class DurabilityTest {
     }
 
     @Test
-    void underFsyncAlwaysNothingIsShownBeforeItIsSynced() throws Exception {
+    void fsyncAlwaysSyncsEveryWriteBeforeTheResponse() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.ALWAYS, engine);
         try (HttpServerFixture server = new HttpServerFixture(HttpServerFixture.LIMITS, engine, kept, true)) {
@@ -73,7 +73,7 @@ final class DurabilityTest {
     }
 
     @Test
-    void aToolAnswersWhenItsWriteIsSynced() throws Exception {
+    void mcpWriteToolRespondsOnlyAfterFsync() throws Exception {
         PausableFsyncFiles syncs = new PausableFsyncFiles();
         StorageEngine engine = HttpServerFixture.newEngine();
         WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 4 << 20, 1000);
@@ -98,9 +98,9 @@ final class DurabilityTest {
         }
     }
 
-    /** Another reply of the same event loop must not take over what the first part of a long one waits for. */
+    /** Another reply on the same event loop must not consume the fsync barrier of the first chunk of a long reply. */
     @Test
-    void noPartOfALongReplyIsShownBeforeItIsSynced() throws Exception {
+    void noChunkOfALongReplyIsSentBeforeFsync() throws Exception {
         PausableFsyncFiles syncs = new PausableFsyncFiles();
         StorageEngine engine = HttpServerFixture.newEngine();
         WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 4 << 20, 1000);

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests that share a connection with HTTP/2, which the client and the server agree on during the TLS handshake. */
+/** Tests requests multiplexed on an HTTP/2 connection that is negotiated with ALPN. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class Http2Test {
     private static final String RECEIVE = "/api/v1/queues/jobs/receive";
@@ -149,7 +149,7 @@ class Http2Test {
     }
 
     @Test
-    void aBodyThatDoesNotArriveEndsOnlyItsRequest() {
+    void bodyTimeoutAbortsOnlyItsOwnHttp2Stream() {
         TimingRetries.untilOnePasses(_ -> assertLongPollOutlivesBothTimeouts());
     }
 
@@ -177,7 +177,7 @@ class Http2Test {
     }
 
     @Test
-    void anUploadIsStreamedAndItsRefusalEndsOnlyItsRequest() {
+    void rejectedStreamingUploadLeavesTheConnectionUsable() {
         // More than the windows of the stream and of the connection.
         String lines = "one line of a log file that is uploaded\n".repeat(50_000);
         assertThat(ask("POST", "/api/v1/projects", key, "{\"id\":\"a\"}").statusCode())
@@ -189,7 +189,7 @@ class Http2Test {
     }
 
     @Test
-    void aRequestEndsWithThePermissionsOfItsUser() {
+    void permissionChangeResetsOnlyTheAffectedUsersStream() {
         lab.user("zoe", PermissionGrant.of("queue", List.of("read")));
         CompletableFuture<HttpResponse<String>> others = begin(request("POST", RECEIVE, key, WAIT));
         CompletableFuture<HttpResponse<String>> own = begin(request("POST", RECEIVE, basic("zoe"), WAIT));
@@ -210,7 +210,7 @@ class Http2Test {
     }
 
     @Test
-    void largeBodiesArriveWhole() {
+    void largeBodyRoundTripsAndOversizedBodyIsRejected() {
         String value = "x".repeat(500_000);
         assertThat(ask("PUT", "/api/v1/kv/large?raw=true", key, value).statusCode())
                 .isEqualTo(201);
@@ -220,7 +220,7 @@ class Http2Test {
     }
 
     @Test
-    void aRequestThatIsTooLongIsRefusedWithTheReason() {
+    void oversizedUriOrHeadersReturnSpecificErrorCodes() {
         String name = "a".repeat(100_000);
         assertThat(ask("GET", "/api/v1/kv/" + name, key, "").body()).contains("URI_TOO_LONG");
         assertThat(ask("GET", "/api/v1/kv/a", name, "").body()).contains("HEADERS_TOO_LARGE");
@@ -228,7 +228,7 @@ class Http2Test {
 
     /** {@link #connect} has checked the protocol with the first certificate. */
     @Test
-    void aChangedCertificateKeepsTheProtocol() throws Exception {
+    void http2IsStillNegotiatedAfterCertificateReload() throws Exception {
         BigInteger first = serialNumber();
         authority.issue("server", Duration.ofDays(30));
         certificates.check();

@@ -32,7 +32,7 @@ class HttpClientDisconnectTest {
     }
 
     @Test
-    void whoEndsItsSideGetsEveryReply() throws IOException {
+    void halfClosedClientReceivesAllPipelinedResponses() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 Socket socket = server.connect()) {
             // The first is answered in slices, the second waits behind it.
@@ -45,7 +45,7 @@ class HttpClientDisconnectTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"end", "close", "reset"})
-    void whoLeavesWhileItWaitsGetsNoMessage(String how) throws IOException {
+    void clientDisconnectedDuringLongPollConsumesNoMessage(String how) throws IOException {
         try (HttpServerFixture server = new HttpServerFixture()) {
             assertThat(server.ask("PUT /api/v1/queues/jobs", "{}")).startsWith("20");
             String address = leave(server, how);
@@ -57,7 +57,7 @@ class HttpClientDisconnectTest {
         }
     }
 
-    /** Waits for a message and leaves; returns the client's address as the server lists it. */
+    /** Starts a long poll and disconnects. Returns the client's address as the server lists it. */
     private static String leave(HttpServerFixture server, String how) throws IOException {
         try (Socket socket = server.connect()) {
             send(
@@ -79,7 +79,7 @@ class HttpClientDisconnectTest {
 
     /** The first login of a user takes time, because the password is verified. */
     @Test
-    void whoLeavesDuringItsLoginHoldsNoMemory() throws IOException {
+    void disconnectDuringAuthenticationReleasesBodyMemory() throws IOException {
         HttpLimits oneBody = new HttpLimits(65_536, 65_536, 64, 16_384, 65_536, 10_000, 60_000, 60_000, 0);
         try (AccountFixture lab = AccountFixture.withAdministrator();
                 HttpServerFixture server =
@@ -105,7 +105,7 @@ class HttpClientDisconnectTest {
     }
 
     @Test
-    void aLoginOutlastsThePermissionsOfTheRequestBefore() throws IOException {
+    void pendingLoginSurvivesPermissionChangeOfPreviousRequestsKey() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (HttpServerFixture server = new HttpServerFixture(new AccessControl(login, List.of()));
                 Socket socket = server.connect()) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Several requests on one connection of HTTP/1, and where their messages end. The replies to writes wait for a majority. */
+/** Tests HTTP/1 pipelining and message framing. Replies to writes wait for a quorum. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 20, unit = TimeUnit.SECONDS)
 final class HttpConnectionsTest {
@@ -55,7 +55,7 @@ final class HttpConnectionsTest {
     }
 
     @Test
-    void requestsWaitWhileTheClientReadsNoReplies() throws IOException {
+    void unreadResponsesApplyBackpressureToPipelinedRequests() throws IOException {
         try (HttpServerFixture single = new HttpServerFixture();
                 Socket socket = single.connect()) {
             assertThat(single.send("PUT /api/v1/kv/medium", "m".repeat(15_000)).statusCode())
@@ -85,7 +85,7 @@ final class HttpConnectionsTest {
     }
 
     @Test
-    void whoEndsItsSideGetsTheRepliesOfAllWritesThatWait() throws IOException {
+    void halfClosedClientReceivesResponsesToAllPendingWrites() throws IOException {
         try (Socket socket = server.connect()) {
             send(
                     socket,
@@ -98,7 +98,7 @@ final class HttpConnectionsTest {
     }
 
     @Test
-    void closeCanBeOneOfSeveralOptions() throws IOException {
+    void closeTokenInMultiValueConnectionHeaderIsHonored() throws IOException {
         String first = head("GET /health/live", "Connection: TE, close\r\n");
 
         assertThat(server.exchange(first + head("GET /health/live", CLOSE)))
@@ -107,7 +107,7 @@ final class HttpConnectionsTest {
     }
 
     @Test
-    void aBodyOfUnknownLengthEndsWithTheConnectionOfVersion10() throws IOException {
+    void http10ResponseOfUnknownLengthEndsByClosingTheConnection() throws IOException {
         String reply = server.exchange("GET /api/v1/kv/large HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
 
         assertThat(reply.substring(0, 400)).startsWith("HTTP/1.0 200").doesNotContain("content-length");
@@ -115,13 +115,13 @@ final class HttpConnectionsTest {
     }
 
     @Test
-    void version10GetsNoContinue() throws IOException {
+    void http10RequestGetsNo100Continue() throws IOException {
         assertThat(server.exchange("PUT /api/v1/kv/old HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\nv"))
                 .startsWith("HTTP/1.0 201");
     }
 
     @Test
-    void theRequestAfterABodyThatWasNotAskedForIsNotMisread() throws IOException {
+    void rejectedExpectContinueRequestClosesTheConnection() throws IOException {
         String refused = head("PUT /nothing", "Expect: 100-continue\r\nContent-Length: 5\r\n");
 
         assertThat(server.exchange(refused + head("GET /health/live", CLOSE)))
@@ -132,7 +132,7 @@ final class HttpConnectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/api/v1/kv/small", "/api/v1/streams/room/events/live", "/queue/jobs/consume/me"})
-    void headNamesNoLengthThatItDoesNotKnow(String path) throws IOException {
+    void headResponseOmitsUnknownContentLength(String path) throws IOException {
         String unchanged = path.contains("/kv/") ? "If-None-Match: *\r\n" : "";
 
         assertThat(server.exchange(head("HEAD " + path, unchanged + CLOSE)))

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Nonsense is answered as such: never by 500, never by silence forever, and the server lives on. */
+/** Random malformed requests never cause a 500, a hang or a crash. */
 final class HttpFuzzTest {
     private static final long SEED = 20_261_121;
     private static final List<String> PATHS = List.of(
@@ -76,7 +76,7 @@ final class HttpFuzzTest {
             "?confirm=no");
 
     @Test
-    void nonsenseIsRefusedAndTheServerLivesOn() throws IOException {
+    void randomMalformedRequestsCauseNo5xxOrCrash() throws IOException {
         Random random = new Random(SEED);
         try (HttpServerFixture server = new HttpServerFixture()) {
             for (int i = 0; i < 1500; i++) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** What exceeds a limit is refused with a clear error; what is large comes through whole. */
+/** Requests over a limit are rejected with a clear error, and large values within the limits round-trip intact. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HttpLimitsTest {
     private static final int MIB = 1024 * 1024;
@@ -39,7 +39,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void longReadsAreRefusedWhileOthersAreUnread() {
+    void largeReadsAreRejectedWhileUnreadResponsesExhaustTheBudget() {
         assertThat(server.send("PUT /api/v1/kv/wide", "w".repeat(16_000)).statusCode())
                 .isEqualTo(201);
         String keys = "{\"keys\":[" + "\"wide\",".repeat(20) + "\"wide\"]}";
@@ -59,7 +59,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void aBodyOverTheLimitIsToldSo() {
+    void oversizedBodyGets413() {
         assertThat(server.send("PUT /api/v1/kv/big", new byte[MIB]).statusCode())
                 .isEqualTo(201);
         HttpResponse<byte[]> over = server.send("PUT /api/v1/kv/big", new byte[MIB + 1]);
@@ -68,7 +68,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void aListOverTheLimitIsRefusedBeforeItIsRead() {
+    void batchOverTheLimitIsRejectedBeforeItsItemsAreDecoded() {
         String keys = "{'keys':[" + "{},".repeat(200_000) + "{}]}";
         assertThat(server.ask("POST /api/v1/kv/mget", keys))
                 .startsWith("400")
@@ -82,15 +82,15 @@ final class HttpLimitsTest {
                 .isEqualTo(201);
     }
 
-    /** Were it gone over for each parameter, this would take many minutes. */
+    /** Rescanning the query string for each parameter would take many minutes. */
     @Test
     @Timeout(value = 60, unit = TimeUnit.SECONDS)
-    void aQueryIsReadInTimeThatGrowsWithItsLength() {
+    void queryStringIsParsedInLinearTime() {
         assertThat(QueryString.parse("&".repeat(8_000_000)).isEmpty()).isTrue();
     }
 
     @Test
-    void aChunkedBodyOverTheLimitIsToldSo() throws IOException {
+    void oversizedChunkedBodyGets413() throws IOException {
         try (Socket socket = server.connect()) {
             OutputStream out = socket.getOutputStream();
             out.write("PUT /api/v1/kv/c HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -123,7 +123,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void headersAndRequestLinesHaveTheirLimits() throws IOException {
+    void oversizedHeadersGet431AndOversizedUriGets414() throws IOException {
         String headers = "X-Long: " + "a".repeat(20_000) + "\r\n\r\n";
         assertThat(server.exchange("GET /health HTTP/1.1\r\nHost: localhost\r\n" + headers))
                 .contains(" 431 ")
@@ -134,7 +134,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void headersThatDripInAreCutOff() throws IOException {
+    void incompleteHeadersTimeOutAndCloseTheConnection() throws IOException {
         try (HttpServerFixture hasty =
                         new HttpServerFixture(HttpServerFixture.timeouts(100, HttpServerFixture.NEVER_MILLIS));
                 Socket socket = hasty.connect()) {
@@ -145,7 +145,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void aBodyThatDoesNotComeIsToldSoAndCutOff() throws IOException {
+    void incompleteBodyTimesOutWith408() throws IOException {
         String head = "PUT /api/v1/kv/x-never HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\nabc";
         try (HttpServerFixture hasty =
                 new HttpServerFixture(HttpServerFixture.timeouts(HttpServerFixture.NEVER_MILLIS, 100))) {
@@ -155,7 +155,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void aBodyThatNoHeapHoldsIsRefusedForGood() throws IOException {
+    void bodyLargerThanTheHeapBudgetGets413() throws IOException {
         HttpLimits limits =
                 new HttpLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 10, 4096, 4096, 10_000, 500, 10_000, 0);
         try (HttpServerFixture large = new HttpServerFixture(limits)) {
@@ -167,7 +167,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void bodiesThatAreOnlyAnnouncedTakeNoMemoryFromOthers() throws IOException {
+    void contentLengthAloneReservesNoBodyMemory() throws IOException {
         HttpLimits limits = new HttpLimits(MIB, MIB, 10, 4096, 4096, 10_000, 10_000, 10_000, 0);
         String head = "PUT /api/v1/kv/x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: " + MIB
                 + "\r\n\r\n";
@@ -189,7 +189,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void connectionsOverTheLimitAreToldSo() throws IOException {
+    void connectionOverTheLimitGets503() throws IOException {
         HttpLimits few = new HttpLimits(1024, MIB, 2, 4096, 4096, 10_000, 10_000, 10_000, 0);
         List<Socket> open = new ArrayList<>();
         try (HttpServerFixture small = new HttpServerFixture(few)) {
@@ -211,7 +211,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void keysHaveTheirLimit() {
+    void oversizedKeyIsRejectedWithKeyTooLarge() {
         assertThat(server.send("PUT /api/v1/kv/" + "k".repeat(60_000), "v").statusCode())
                 .isEqualTo(201);
         String json = "{'keys':['" + "k".repeat(70_000) + "']}";
@@ -219,7 +219,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void largeValuesComeWholeInEveryForm() {
+    void largeValuesRoundTripInEveryRepresentation() {
         Random random = new Random(7);
         byte[] binary = new byte[700_001];
         random.nextBytes(binary);
@@ -250,7 +250,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void largeJsonBodiesAreParsedAsideAndStoredWhole() {
+    void largeJsonBodyIsStoredIntactOrRejectedIfMalformed() {
         String text = "x\u00e9".repeat(200_000);
         assertThat(server.ask("PUT /api/v1/kv/aside", "{'value':'" + text + "'}"))
                 .startsWith("201");
@@ -277,7 +277,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void aClientThatDoesNotReadHoldsUpNobodyElse() throws IOException {
+    void slowReaderDoesNotBlockOtherClients() throws IOException {
         server.send("PUT /api/v1/kv/slow", new byte[MIB]);
         List<Socket> lazy = new ArrayList<>();
         try {

@@ -26,12 +26,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a node refuses in its role, by every route, path and command over HTTP and WebSockets. */
+/** Tests which routes, paths and commands a node rejects in each replication role, over HTTP and WebSockets. */
 final class HttpNodeRoleTest {
     private static final String READ_ONLY = "You can't write against a read only replica; the primary is 10.0.0.1:6379";
     private static final String STARTING = "Synap is loading the dataset in memory";
 
-    /** It needs an id that the server has chosen. */
+    /** A write command that the samples cannot exercise, because it needs a server-generated id. */
     private static final String UNSEEN = "apikey.remove";
 
     private static long operations(HttpServerFixture server) {
@@ -48,9 +48,9 @@ final class HttpNodeRoleTest {
         return "{\"command\":\"" + command + "\",\"payload\":" + payload + "}";
     }
 
-    /** The catalogue says which commands change what is stored. */
+    /** The command catalogue marks the commands that write. */
     @Test
-    void exactlyTheMarkedCommandsWrite() {
+    void catalogueWriteFlagMatchesTheCommandsThatActuallyWrite() {
         Set<String> wrote = new TreeSet<>();
         Set<String> asked = new TreeSet<>();
         try (HttpServerFixture server = new HttpServerFixture()) {
@@ -73,7 +73,7 @@ final class HttpNodeRoleTest {
     }
 
     @Test
-    void aReplicaOffersOnlyToolsThatRead() {
+    void replicaOffersOnlyReadOnlyMcpTools() {
         try (HttpServerFixture replica =
                 new HttpServerFixture(HttpServerFixture.LIMITS, HttpServerFixture.newEngine(), null, false)) {
             replica.node().become(ReplicationRole.REPLICA);
@@ -85,9 +85,9 @@ final class HttpNodeRoleTest {
         }
     }
 
-    /** Both have the same state, as if the replica had received everything at once. */
+    /** The primary and the replica share one storage engine, which simulates replication without lag. */
     @Test
-    void aReplicaAnswersWhatOnlyReadsAsThePrimaryDoes() {
+    void readCommandsReturnTheSameCodeOnReplicaAndPrimary() {
         List<String> wrong = new ArrayList<>();
         StorageEngine engine = HttpServerFixture.newEngine();
         try (HttpServerFixture replica = new HttpServerFixture(HttpServerFixture.LIMITS, engine, null, false);
@@ -158,7 +158,7 @@ final class HttpNodeRoleTest {
     }
 
     @Test
-    void everyWayIsRefusedThatTheRoleDoesNotAllow() throws IOException {
+    void routesAndCommandsNotAllowedInTheCurrentRoleAreRejected() throws IOException {
         List<String> wrong = new ArrayList<>();
         try (Cluster cluster = new Cluster()) {
             for (ReplicationRole role :

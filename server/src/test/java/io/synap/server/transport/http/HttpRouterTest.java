@@ -32,7 +32,7 @@ final class HttpRouterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"..", ".", "%2F", "a+b", "a%20b", "%FF", "%FE", "a;b", "stats"})
-    void theHotTableAndTheRouterReadTheSameKey(String key) throws IOException {
+    void fastPathAndRouterDecodeKeysIdentically(String key) throws IOException {
         assertThat(send("GET /api/v1/kv/" + key)).contains("KEY_NOT_FOUND");
         assertThat(send("POST /api/kv/" + key + "/incr")).startsWith("HTTP/1.1 200");
         assertThat(send("GET /api/v1/kv/" + key)).startsWith("HTTP/1.1 200");
@@ -59,7 +59,7 @@ final class HttpRouterTest {
     }
 
     @Test
-    void theOriginGuardAnswersAMissingHost() throws IOException {
+    void missingHostHeaderIsRejectedAsMalformed() throws IOException {
         assertThat(server.exchange("GET /health HTTP/1.1\r\nConnection: close\r\n\r\n"))
                 .contains("MALFORMED");
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What HTTP itself asks for: methods, entity tags, conditions, request ids, problems. */
+/** Tests standard HTTP semantics: methods, ETags, preconditions, request ids and problem details. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HttpSemanticsTest {
     private HttpServerFixture server;
@@ -42,7 +42,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void entityTagsGoThereAndBack() {
+    void etagIsTheKeyVersionAndWorksInConditionalRequests() {
         HttpResponse<byte[]> put = server.send("PUT /api/v1/kv/e", "one");
         String first = header(put, "etag");
         assertThat(first).isEqualTo('"' + header(put, "x-synap-version") + '"');
@@ -75,7 +75,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void conditionsAreComparedAsHttpAsks() {
+    void ifMatchAndIfNoneMatchFollowHttpComparisonRules() {
         String tag = header(server.send("PUT /api/v1/kv/m", "one"), "etag");
         assertThat(status("PUT /api/v1/kv/m", "if-match", "W/" + tag)).isEqualTo(412);
         assertThat(status("PUT /api/v1/kv/m", "if-match", "\"a,b\", \"0\"")).isEqualTo(412);
@@ -102,7 +102,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void aConditionOnSeveralLinesIsOneList() {
+    void repeatedPreconditionHeadersAreMergedIntoOneList() {
         String tag = header(server.send("PUT /api/v1/kv/l", "one"), "etag");
         assertThat(status("PUT /api/v1/kv/l", "if-none-match", "\"0\"", "if-none-match", tag))
                 .isEqualTo(412);
@@ -114,7 +114,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void cachesTellTheFormsOfAValueApart() {
+    void jsonAndRawRepresentationsHaveDifferentEtags() {
         String plain = header(server.send("PUT /api/v1/kv/c", "one"), "etag");
         HttpResponse<byte[]> json = server.send("GET /api/v1/kv/c", "");
         HttpResponse<byte[]> bytes = server.send("GET /api/v1/kv/c", "", "accept", "application/octet-stream");
@@ -137,7 +137,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void everyAnswerHasItsDate() throws Exception {
+    void everyResponseHasADateHeader() throws Exception {
         for (String request : List.of(
                 "GET /health HTTP/1.1\r\nHost: localhost",
                 "GET /nowhere HTTP/1.1\r\nHost: evil.example",
@@ -152,7 +152,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void lettersInAPathAndAQueryCountAsTheirBytes() throws Exception {
+    void unescapedUtf8IsAcceptedInPathAndQuery() throws Exception {
         server.send("PUT /api/v1/kv/%C3%A9t%C3%A9", "x");
         String typed = new String("été".getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
         String close = " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -164,7 +164,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void aConditionIsNeverPassedOver() {
+    void preconditionsAreNeverSilentlyIgnored() {
         server.send("PUT /api/v1/kv/p", "1");
         assertThat(server.send("DELETE /api/v1/kv/p", "", "if-none-match", "*").statusCode())
                 .isEqualTo(412);
@@ -189,7 +189,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void bodiesAreTakenAsWhatTheyAre() throws Exception {
+    void bodyWithInvalidOrUnsupportedEncodingIsRejected() throws Exception {
         byte[] latin = "{\"keys\":[\"\u00e4\"]}".getBytes(StandardCharsets.ISO_8859_1);
         HttpResponse<byte[]> wrong = server.send("POST /api/v1/kv/mget", latin);
         assertThat(wrong.statusCode()).isEqualTo(400);
@@ -238,7 +238,7 @@ final class HttpSemanticsTest {
         */*                                                 | application/json
         text/html                                           | application/json
         """)
-    void acceptChoosesByWeight(String accept, String type) {
+    void contentNegotiationHonorsAcceptQValues(String accept, String type) {
         server.send("PUT /api/v1/kv/w", "value");
         assertThat(header(server.send("GET /api/v1/kv/w", "", "accept", accept), "content-type"))
                 .isEqualTo(type);
@@ -287,7 +287,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void aPathSaysWhichMethodsItAnswers() {
+    void optionsAnd405ResponsesHaveAnAllowHeader() {
         HttpResponse<byte[]> options = server.send("OPTIONS /api/v1/kv/foo", "");
         assertThat(options.statusCode()).isEqualTo(204);
         assertThat(header(options, "allow")).isEqualTo("DELETE, GET, HEAD, OPTIONS, PUT");
@@ -298,7 +298,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void problemsSayWhatHappenedToWhichRequest() {
+    void problemDetailsContainErrorCodeAndRequestId() {
         HttpResponse<byte[]> response = server.send("GET /api/v1/kv/none", "", "x-request-id", "trace:42/a");
         assertThat(header(response, "content-type")).isEqualTo("application/problem+json");
         assertThat(header(response, "x-request-id")).isEqualTo("trace:42/a");
@@ -339,7 +339,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void theServerTellsAboutItself() {
+    void healthInfoAndMetricsEndpointsReportServerState() {
         assertThat(server.ask("GET /health", ""))
                 .isEqualTo("200 {'status':'healthy','service':'synap','version':'1.2.3','uptime_ms':5,'ready':true}");
         assertThat(server.ask("GET /health/live", "")).isEqualTo("200 {'status':'live'}");

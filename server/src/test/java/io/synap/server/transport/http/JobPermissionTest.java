@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** The rights on a type of job are those on its queue. Jobs that make the server act need more. */
+/** A job type uses the permissions of its queue. Jobs that the server itself executes need additional permissions. */
 class JobPermissionTest {
     private static final AccountFixture lab = AccountFixture.withAdministrator();
     private static final HttpServerFixture server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
@@ -33,7 +33,7 @@ class JobPermissionTest {
     }
 
     @Test
-    void eachActionNeedsItsRightAndOtherTypesStayHidden() {
+    void jobActionsRequirePermissionAndUnauthorizedJobTypesAreHidden() {
         String owner = key("secret", "read", "write", "configure");
         String other = key("mine", "*");
         String schedule = "{'id':'nightly','type':'secret','cron':'@yearly'}";
@@ -78,7 +78,7 @@ class JobPermissionTest {
     }
 
     @Test
-    void aChangeRevealsNothingToACallerThatMayNotRead() {
+    void updateResponseOmitsJobDetailsWithoutReadPermission() {
         String owner = key("blind", "*");
         String blind = key("blind", "write", "configure");
         ask(owner, "POST /jobs", "{'type':'blind','handler':'worker','description':'hidden'}");

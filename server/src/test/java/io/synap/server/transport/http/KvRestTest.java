@@ -52,7 +52,7 @@ final class KvRestTest {
     }
 
     @Test
-    void aCollectionHasNoValueButCanBeReplacedByOne() {
+    void stringReadsOfAListReturnWrongTypeButPutOverwritesIt() {
         ShardAccessor access = server.node().newAccess();
         long push = access.scratch(100);
         List<CollectionOperation.Item> items = List.of(new CollectionOperation.Member(Bytes.utf8("item")));
@@ -92,7 +92,7 @@ final class KvRestTest {
     }
 
     @Test
-    void conditionsAreRefusedWith412() {
+    void failedWriteConditionReturns412() {
         talk("""
             PUT /api/v1/kv/c1 {'value':'x','xx':true}          -> 412 CONDITION_FAILED
             PUT /api/v1/kv/c1 {'value':'x','nx':true}          -> 201 {'key':'c1','version':#,'created':true}
@@ -104,7 +104,7 @@ final class KvRestTest {
     }
 
     @Test
-    void numbersAndPartsAreChangedInPlace() {
+    void incrementsAndPartialUpdatesModifyTheStoredValue() {
         talk("""
             POST /api/v1/kv/i/incr                                 -> 200 {'value':1,'version':#}
             POST /api/v1/kv/i/incr {'amount':-5}                   -> 200 {'value':-4,'version':#}
@@ -134,7 +134,7 @@ final class KvRestTest {
     }
 
     @Test
-    void deadlinesAndNames() {
+    void expirePersistAndRenameRoutesUpdateTheKey() {
         talk("""
             PUT  /api/v1/kv/t {'value':'x'}                        -> 201 {'key':'t','version':#,'created':true}
             GET  /api/v1/kv/t/ttl                                  -> 200 {'ttl':null,'ttl_ms':null,'expire_at':null,'expire_at_ms':null}
@@ -161,7 +161,7 @@ final class KvRestTest {
     }
 
     @Test
-    void severalKeysAtOnce() {
+    void batchRoutesReadAndWriteMultipleKeys() {
         talk("""
             POST /api/v1/kv/mset {'pairs':[{'key':'m1','value':'1'},{'key':'m2','value':[2]}]} -> 200 {'success':true,'count':2}
             POST /api/v1/kv/mset {'pairs':{'m3':'3'}}              -> 200 {'success':true,'count':1}
@@ -174,7 +174,7 @@ final class KvRestTest {
     }
 
     @Test
-    void whatIsNotKnownIsRefusedByName() {
+    void unknownFieldIsRejectedAndNamedInTheError() {
         talk("""
             PUT  /api/v1/kv/x {'value':'x','tll':5}    -> 400 INVALID_ARGUMENT
             POST /api/v1/kv/mset {'pairs':[{'key':'x','value':1,'tll':5}]} -> 400 INVALID_ARGUMENT
@@ -197,14 +197,14 @@ final class KvRestTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"stats", "get", "set", "del", "mget", "msetnx", "randomkey"})
-    void aKeyNamedAsAShortRouteIsReachedByRest(String key) {
+    void keyNamedLikeACompatibilityRouteIsStillAccessible(String key) {
         assertThat(server.ask("PUT /api/v1/kv/" + key, "{'value':'v'}")).startsWith("201");
         assertThat(server.ask("GET /api/v1/kv/" + key, "")).startsWith("200 {'key':'" + key + "','value':'v'");
         assertThat(server.send("DELETE /api/v1/kv/" + key, "").statusCode()).isEqualTo(204);
     }
 
     @Test
-    void bytesComeBackAsTheyWent() {
+    void binaryValueRoundTrips() {
         byte[] odd = new byte[256];
         for (int i = 0; i < odd.length; i++) {
             odd[i] = (byte) i;
@@ -221,14 +221,14 @@ final class KvRestTest {
     }
 
     @Test
-    void jsonBodiesCanBeKeptAsTheyAre() {
+    void rawPutStoresJsonBodyVerbatim() {
         server.send("PUT /api/v1/kv/doc?raw=true", "{\"a\": 1}", "content-type", "application/json");
         assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/doc?raw", "")))
                 .isEqualTo("{\"a\": 1}");
     }
 
     @Test
-    void listsGoPageByPage() {
+    void keyListingIsPaginatedWithACursor() {
         for (int i = 0; i < 250; i++) {
             server.send("PUT /api/v1/kv/page:" + i, "v");
         }

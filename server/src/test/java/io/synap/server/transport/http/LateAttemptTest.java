@@ -144,7 +144,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void aLateOriginalChangesNothingAlsoAfterRecoveryFromTheLogOrASnapshot() throws IOException {
+    void originalArrivingAfterItsRetryHasNoEffectEvenAfterRestart() throws IOException {
         List<Original> originals = new ArrayList<>();
         for (String line : NUMBERED.lines().toList()) {
             String counted = numbered();
@@ -169,7 +169,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void anOriginalThatStillWaitsTakesNothingAndDelaysNoOtherWaiter() throws IOException {
+    void blockedPopSupersededByRetryLeavesTheElementToTheNextWaiter() throws IOException {
         String request = numbered();
         String pop = "list.blpop {'keys':['waited'],'wait_ms':60000}";
         try (RawWebSocketClient former = RawWebSocketClient.open(server.httpPort(), "/ws")) {
@@ -187,7 +187,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void theOriginalOfACancelledWaitTakesNothing() throws IOException {
+    void lateOriginalOfACancelledBlockingPopConsumesNothing() throws IOException {
         String request = numbered();
         String pop = "list.blpop {'keys':['cancelled'],'wait_ms':60000}";
         send(client, request + "'attempt':2,'request_id':'pop',", pop);
@@ -199,7 +199,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void aRetryIsNotRejectedAfterItsOriginalWasExecuted() throws IOException {
+    void retryOfExecutedOffsetCommitReturnsResultForgottenAfterRebalance() throws IOException {
         succeed("topic.create {'topic':'t','partitions':1}; topic.publish {'topic':'t','event':'e','partition_id':0}");
         succeed("group.create {'group_id':'g','topic':'t'}");
         String request = numbered();
@@ -211,7 +211,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void aCommandOfAnExtensionIsFencedAtItsStart() throws IOException {
+    void staleAttemptOfExtensionCommandIsFenced() throws IOException {
         String id = "'retry_id':'" + nextId() + "',";
         String report = "jobs.report {'type':'mail','receipt':'1-1'}";
         assertThat(ask(id + "'attempt':2,", report)).isNotEqualTo("SESSION_NUMBER_PASSED");
@@ -220,7 +220,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void aChangeOfTheFunctionLibrariesIsFencedAtItsStart() throws IOException {
+    void staleAttemptOfFunctionFlushIsFenced() throws IOException {
         String request = numbered();
         String flush = "redis.call {'args':['FUNCTION','FLUSH']}";
         assertThat(ask(request + "'attempt':2,", flush)).contains("OK");
@@ -229,7 +229,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void firstAttemptsOfRateLimitsAndIdempotentWritesAreNotRemembered() throws IOException {
+    void firstAttemptsOfRateLimitsAndIdempotentWritesStoreNoSessionState() throws IOException {
         var sessions = server.node()
                 .engine()
                 .shard(HashSlots.shardOf(Bytes.utf8("idle").toArray()))
@@ -265,7 +265,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void aNumberedReadWithALargeReplyCanBeRetried() throws IOException {
+    void sessionReadWithALargeReplyCanBeRetried() throws IOException {
         succeed("kv.set {'key':'large','value':'" + "x".repeat(20_000) + "'}");
         String request = numbered();
         for (int attempt = 1; attempt <= 2; attempt++) {
@@ -294,7 +294,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void onlyAnAttemptBelowTheHighestIsRefusedInProtobuf() throws IOException {
+    void protobufRejectsAttemptNumberBelowTheHighestSeen() throws IOException {
         byte[] retryId = new IdempotencySessionId(2, 2).toArray();
         byte[] none = {};
         List<String> codes = new ArrayList<>();
@@ -328,7 +328,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void theWaitOfAQueuedRequestCountsFromItsArrival() throws IOException {
+    void waitTimeoutOfAQueuedRequestStartsAtArrival() throws IOException {
         int moreThanRunAtOnce = 1_100;
         succeed("stream.create {'room':'quiet'}");
         try (RawWebSocketClient binary = openProtobuf()) {

@@ -42,7 +42,7 @@ final class ListCursorTest {
     }
 
     @Test
-    void laterSlowCommandDoesNotRepeatAnEntry() throws IOException {
+    void slowlogPaginationRepeatsNoEntryWhenEntriesAreAdded() throws IOException {
         try (RespClient client = connect()) {
             for (String text : List.of("a", "b", "c")) {
                 assertThat(client.call("ECHO", text)).isEqualTo(text);
@@ -60,7 +60,7 @@ final class ListCursorTest {
     }
 
     @Test
-    void disconnectDoesNotSkipAClient() throws IOException {
+    void clientListPaginationSkipsNoClientWhenOthersDisconnect() throws IOException {
         try (RespClient first = connect();
                 RespClient second = connect();
                 RespClient third = connect()) {

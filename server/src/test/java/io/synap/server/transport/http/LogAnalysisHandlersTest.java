@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The commands of log analysis by name, on each transport. */
+/** Tests the named log analysis commands on each transport. */
 @Timeout(120)
 class LogAnalysisHandlersTest {
     /** Every named command but the subscriptions, in an order in which all succeed. Ids, a receipt and a target replace the letters after $. */
@@ -182,7 +182,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void theScriptHasEveryCommand() {
+    void sampleScriptCoversEveryLogAnalysisCommand() {
         assertThat(SCRIPT.stream().map(line -> line.substring(0, line.indexOf(' '))))
                 .containsAll(TestRoutes.commands().names().stream()
                         .filter(name -> CommandSamples.isApart(name) && !name.contains("subscri"))
@@ -190,7 +190,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void commandsWorkInEnvelopes() throws IOException {
+    void logCommandsWorkThroughTheHttpCommandEndpoint() throws IOException {
         run((command, payload) -> payloadOf(
                 server.post("/api/v1/command", envelope(command, payload)).json()));
     }
@@ -203,7 +203,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void commandsWorkInTheProcess() throws IOException {
+    void logCommandsWorkThroughTheEmbeddedClient() throws IOException {
         run((command, payload) -> ask(server.client(), command, payload));
     }
 
@@ -342,7 +342,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void theEndOfAnUploadIsReportedToTheRoomOfItsRequest() {
+    void uploadCompletedEventIsPublishedToTheRequestRoom() {
         String project = server.newProject();
         String request = "upload-to-" + project;
         var _ = server.post("/api/v1/projects/" + project + "/files", "a line\n", "x-request-id", request)

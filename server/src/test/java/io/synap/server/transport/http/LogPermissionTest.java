@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A grant on one project gives nothing of another. */
+/** A grant on one project gives no access to other projects. */
 class LogPermissionTest {
     private static final AccountFixture lab = AccountFixture.withAdministrator();
     private static final List<HttpRoute> ROUTES = TestRoutes.all().stream()
@@ -84,7 +84,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void anotherProjectIsRefusedWhetherItExistsOrNot() {
+    void unauthorizedProjectReturns403WhetherOrNotItExists() {
         for (HttpRoute route : routesOfProjects()) {
             for (String project : List.of("secret", "absent")) {
                 assertThat(ask(mine, route, project))
@@ -96,7 +96,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void eachRouteNeedsItsOwnAction() {
+    void eachRouteRequiresItsDeclaredPermission() {
         for (Permission missing : List.of(Permission.READ, Permission.WRITE, Permission.CONFIGURE)) {
             String[] others = Stream.of("read", "write", "configure")
                     .filter(action -> !action.equals(missing.text()))
@@ -117,7 +117,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aShipperCannotNameAnotherProject() {
+    void ingestRoutesRejectUnauthorizedProjectInHeaderOrQuery() {
         List<HttpRoute> shippers = ROUTES.stream()
                 .filter(route -> route.body() == CommandRoute.Body.BYTES
                         && !route.template().contains("{"))
@@ -134,7 +134,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aComparisonNeedsEachOfItsProjects() {
+    void crossProjectAnalysisRequiresPermissionOnEveryProject() {
         for (String project : List.of("secret", "absent")) {
             for (String route : List.of("correlations", "multi-log")) {
                 assertThat(ask(mine, "POST /api/v1/projects/mine/" + route, "{\"projects\":[\"" + project + "\"]}"))
@@ -173,7 +173,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aTraceHasNoSignOfWhatItsCallerMayNotRead() {
+    void traceOmitsRecordsTheCallerMayNotRead() {
         String all = key("*", "*");
         for (String name : List.of("secret", "mine")) {
             String trace = (name.equals("mine") ? "1" : "2").repeat(32);
@@ -208,7 +208,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void windowsAndStreamsLeaveOutOtherProjects() throws IOException {
+    void metricWindowsAndStreamsOmitUnauthorizedProjects() throws IOException {
         for (String project : List.of("secret", "mine")) {
             String record = "[{\"method\":\"GET\",\"path\":\"/of-" + project + "\",\"status\":200,\"duration_ms\":1}]";
             ask(everything, "POST /api/v1/projects/" + project + "/requests", record);
@@ -240,7 +240,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void theTailOfAllProjectsLeavesOutOthers() throws IOException {
+    void crossProjectLogTailOmitsUnauthorizedProjects() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             socket.setSoTimeout(60_000);
             String head =
@@ -267,7 +267,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aChannelNeedsTheRightToWriteItsRoom() {
+    void alertChannelRequiresWriteAndConfigureOnItsTargetRoom() {
         String create = "POST /api/v1/projects/mine/alerts/channels";
         String channel = "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"told\"}";
         Function<String, String> withRoom = actions -> lab.key(
@@ -284,7 +284,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void onlyAReaderDecidesWhereAlertsGo() {
+    void changingAlertDestinationsRequiresReadPermission() {
         Function<String, String> withRooms = action -> lab.key(
                 List.of(
                         PermissionGrant.of("logs:routed", List.of(action, "configure")),
@@ -319,7 +319,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void anEditOfARuleShowsNoStateWithoutRead() {
+    void alertRuleUpdateHidesFiringStateWithoutReadPermission() {
         String project = " /api/v1/projects/probed";
         String blind = key("logs:probed", "configure");
         ask(everything, "POST /api/v1/projects", "{\"id\":\"probed\"}");
@@ -335,7 +335,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void anEditOfAPatternShowsNoLogsWithoutRead() {
+    void patternUpdateHidesLogContentWithoutReadPermission() {
         String project = " /api/v1/projects/edited";
         ask(everything, "POST /api/v1/projects", "{\"id\":\"edited\"}");
         ask(everything, "POST" + project + "/files?wait=true", "ERROR connection refused by vault");
@@ -376,7 +376,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void commandsByNameCheckTheProjectToo() {
+    void commandEnvelopeEnforcesProjectPermissions() {
         for (String project : List.of("\"secret\"", "[\"secret\"]", "null")) {
             String request = "{\"command\":\"logs.list_records\",\"payload\":{\"project\":" + project + "}}";
             assertThat(ask(mine, "POST /api/v1/command", request))
@@ -385,7 +385,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aSubscriptionNeedsItsProject() throws IOException {
+    void logSubscriptionRequiresReadOnTheProject() throws IOException {
         try (RawWebSocketClient socket = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + mine)) {
             assertThat(socket.ask("logs.subscribe", "{'project':'secret'}")).contains("read on logs:secret");
             assertThat(socket.ask("logs.subscribe", "{'project':'mine'}")).contains("'success':true");
@@ -393,7 +393,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void anAnalysisOfARoomNeedsThatRoom() {
+    void analyzingAStreamRequiresReadOnThatStream() {
         String rooms = lab.key(
                 List.of(PermissionGrant.of("logs:mine", List.of("*")), PermissionGrant.of("stream", List.of("*"))), 0);
         String start = "POST /api/v1/projects/mine/analyses";
@@ -424,7 +424,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aTailOfLokiNeedsTheProjectOfItsHeader() throws IOException {
+    void lokiTailRequiresReadOnTheProjectInXScopeOrgId() throws IOException {
         String path = "/loki/api/v1/tail?query=%7Bsource%3D%22http%22%7D";
         try (RawWebSocketClient socket =
                 RawWebSocketClient.open(server, path, "Authorization: Bearer " + mine, "X-Scope-OrgID: secret")) {
@@ -434,7 +434,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aGrantOnLogsAndOneOnRoomsAreApart() {
+    void logGrantsAndStreamGrantsDoNotImplyEachOther() {
         assertThat(ask(everything, "GET /api/v1/streams/%7Blogs%7D:records:mine/events", ""))
                 .startsWith("403");
         assertThat(ask(key("stream", "*"), "GET /api/v1/projects/mine", "")).startsWith("403");

@@ -73,13 +73,13 @@ class PermissionMatrixTest {
         return List.of("NO_PERMISSION", "UNAUTHENTICATED", "WRONG_CREDENTIALS").contains(code);
     }
 
-    /** Whether only a user can execute the command, for itself; a key cannot. */
+    /** Returns whether the command acts on the caller's own user account, so that an API key cannot execute it. */
     private static boolean isOfUsers(CommandSpec spec) {
         return spec.name().startsWith("auth.") || spec.name().startsWith("apikey.");
     }
 
     @Test
-    void commandsFollowTheGrantsOfTheClient() {
+    void everyCommandEnforcesAuthenticationAndGrants() {
         List<String> wrong = new ArrayList<>();
         for (String line : CommandSamples.lines()) {
             CommandSamples.Call call = CommandSamples.Call.of(line);
@@ -107,7 +107,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void theRoutesOfARoomNeedThePermissionOnItsExclusiveGroups() throws IOException {
+    void streamGroupRoutesRequirePermissionOnTheExclusiveGroup() throws IOException {
         result(right, "stream.create {'room':'other8'}");
         result(right, "group.create {'group_id':'secret8','room':'other8'}");
 
@@ -124,7 +124,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void aCommandWithinAnotherNeedsItsOwnPermissions() {
+    void nestedCommandsAreAuthorizedIndividually() {
         String own = "{'command':'kv.set','payload':{'key':'other12','value':'x'}}";
         for (String line : List.of(
                 "redis.call {'args':['LPUSH','secret12','x']}",
@@ -148,7 +148,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void thePreviousValueOfAKeyNeedsRead() {
+    void setWithGetOptionRequiresReadPermission() {
         String writer = lab.key(List.of(PermissionGrant.of("kv", List.of("write"))), 0);
         result(right, "kv.set {'key':'secret13','value':'hidden'}");
 
@@ -170,7 +170,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void aGrantOnTheServerTakesNoPattern() {
+    void adminGrantWithNamePatternIsRejected() {
         String create = "auth.token {'username':'visitor','permissions':[{'resource':'admin:mine*','actions':['*']}]}";
 
         assertThat(answer(right, CommandSamples.Call.of(create)).path("error").asText())
@@ -184,7 +184,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void listsShowOnlyWhatTheClientMayRead() throws IOException {
+    void listingsOmitResourcesWithoutReadPermission() throws IOException {
         for (String line : List.of(
                 "kv.set {'key':'other1','value':'x'}",
                 "kv.set {'key':'secret1','value':'x'}",
@@ -232,7 +232,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void onlyTheOwnerChangesARegisteredSubscriber() {
+    void onlyOwnerOrAdminCanChangeARegisteredSubscriber() {
         CommandSamples.Call register =
                 CommandSamples.Call.of("pubsub.subscribe {'topics':['other10'],'subscriber_id':'s10'}");
         CommandSamples.Call remove = CommandSamples.Call.of("pubsub.unsubscribe {'subscriber_id':'s10'}");
@@ -317,7 +317,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void aNameInATokenAllowsNoMoreThanItsIssuerMayDo() throws IOException {
+    void usernameInATokenGrantsNothingBeyondIssuerPermissions() throws IOException {
         String reader = lab.key(List.of(PermissionGrant.of("stream", List.of("read"))), 0);
         String join = "{\"command\":\"presence.join\",\"payload\":{\"room\":\"hall\",\"member\":\"visitor\"}}";
         for (String issuer : List.of(reader, right)) {
@@ -339,7 +339,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void aReaderCreatesNoRoomBySubscribing() throws IOException {
+    void subscribeWithCreateRequiresConfigurePermission() throws IOException {
         String reader = lab.key(List.of(PermissionGrant.of("stream", List.of("read"))), 0);
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + reader)) {
             client.text("{\"command\":\"stream.subscribe\",\"payload\":{\"room\":\"made\",\"create\":true}}");
@@ -351,7 +351,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void routesFollowTheGrantsOfTheClient() {
+    void everyRouteEnforcesAuthenticationAndGrants() {
         List<String> wrong = new ArrayList<>();
         for (HttpRoute route : TestRoutes.all()) {
             CommandSpec spec = CommandCatalogue.get(route.command());
@@ -385,9 +385,9 @@ class PermissionMatrixTest {
         return server.send(line, body, headers.toArray(String[]::new)).statusCode();
     }
 
-    /** Each namable command is in the script, so a new one cannot be forgotten. */
+    /** The samples must cover every named command, so that none goes untested. */
     @Test
-    void theScriptHasEveryCommand() {
+    void commandSamplesCoverEveryNamedCommand() {
         TreeSet<String> missing = new TreeSet<>(TestRoutes.commands().names());
         CommandSamples.lines().forEach(line -> missing.remove(line.substring(0, line.indexOf(' '))));
         missing.removeIf(

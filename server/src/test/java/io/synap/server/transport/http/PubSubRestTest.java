@@ -27,7 +27,7 @@ final class PubSubRestTest {
     }
 
     @Test
-    void publishesAndReports() throws Exception {
+    void publishReachesSseSubscribersAndUpdatesStats() throws Exception {
         try (SseTestClient events = SseTestClient.open(server, "/api/v1/pubsub/live?channels=a.b,a.*,z")) {
             assertThat(events.next()).startsWith("event: connected");
             transcript.talk("""
@@ -70,9 +70,9 @@ final class PubSubRestTest {
                 .isEqualTo("{'subscriber_id':'t','topics':['z'],'subscription_count':1}");
     }
 
-    /** Each JSON value arrives as what it was when it was published. */
+    /** Each JSON value is delivered with the type that it was published with. */
     @Test
-    void aStringStaysAString() throws Exception {
+    void payloadKeepsItsJsonTypeOnDelivery() throws Exception {
         try (SseTestClient events = SseTestClient.open(server, "/api/v1/pubsub/live?channels=a")) {
             assertThat(events.next()).startsWith("event: connected");
             for (String value : List.of("'42'", "42", "'true'", "true", "'{}'", "{}", "'null'", "'[1]'", "'x'")) {

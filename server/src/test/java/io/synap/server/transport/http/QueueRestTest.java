@@ -29,7 +29,7 @@ final class QueueRestTest {
         server.close();
     }
 
-    /** The status and the body of an answer, times blotted out; of a problem its code. */
+    /** Returns the response status and body with timestamps masked, or the status and code of an error. */
     private String ask(String line, String json) {
         return server.ask(line, json)
                 .replaceAll(":1[0-9]{12}", ":#")
@@ -59,7 +59,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void aMessageGoesItsWayOverRest() {
+    void messageIsPublishedReceivedAndAckedOverRest() {
         assertThat(ask("PUT /api/v1/queues/jobs", "{'lease_ms':5000,'max_retries':3}"))
                 .isEqualTo("400 INVALID_ARGUMENT");
         assertThat(ask("PUT /api/v1/queues/jobs", "{'lease_ms':5000,'default_max_retries':2}"))
@@ -88,7 +88,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void batchesTellOfEachWhatBecameOfIt() {
+    void batchOperationsReturnAResultPerMessage() {
         ask("PUT /api/v1/queues/b", "{}");
         talk("""
             POST /api/v1/queues/b/messages {'messages':[{'payload':'x'},{'payload':[0,255]},{'payload_base64':'/w=='}]} -> 201 {'messages':[{'message_id':'1','duplicate':false},{'message_id':'2','duplicate':false},{'message_id':'3','duplicate':false}]}
@@ -105,7 +105,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void deadLettersAreListedFilteredLookedIntoAndRedriven() {
+    void deadLettersCanBeListedFilteredInspectedAndRedriven() {
         ask("PUT /api/v1/queues/d", "{}");
         ask("POST /api/v1/queues/d/messages", "{'messages':[{'payload':'a'},{'payload':'b'},{'payload':'c'}]}");
         ask("POST /api/v1/queues/d/receive", "{'max':3}");
@@ -179,7 +179,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void shortRoutesHaveThePublishedShapes() {
+    void compatibilityRoutesReturnTheCompatibleApiFormat() {
         talk("""
             POST /queue/q {'max_depth':2,'ack_deadline_secs':30,'default_max_retries':3,'default_priority':5,'prefetch_limit':10} -> 200 {'success':true,'queue':'q','created':true}
             POST /queue/q/publish {'payload':[104,105],'priority':7,'max_retries':1,'headers':{'a':'b'}} -> 200 {'message_id':'1','duplicate':false}
@@ -238,7 +238,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void theEnvelopeHasThePublishedShapes() {
+    void envelopeCommandsReturnTheCompatibleApiFormat() {
         assertThat(command("queue.create", "{'name':'q','config':{'max_depth':9}}"))
                 .isEqualTo("{'success':true,'queue':'q','created':true}");
         assertThat(command("queue.create", "{'name':'q','nx':true}")).isEqualTo("QUEUE_EXISTS");
@@ -274,7 +274,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void anAbsentQueueHasNoMessageOfAnEarlierRequest() {
+    void receiveFromMissingQueueDoesNotLeakPreviousRequestsMessage() {
         command("queue.create", "{'queue':'q'}");
         command("queue.publish", "{'queue':'q','payload':'secret'}");
         assertThat(command("queue.receive", "{'queue':'q'}")).contains("secret");
@@ -291,7 +291,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void inThePublishedWordsAMessageGivenBackGoesBehindTheOthers() {
+    void compatibleApiNackRequeuesMessageAtTheTail() {
         command("queue.create", "{'queue':'n','fairness_every':0}");
         command("queue.publish", "{'queue':'n','messages':[{'payload':'a'},{'payload':'b'},{'payload':'c'}]}");
         command("queue.consume", "{'queue':'n','consumer_id':'c'}");
@@ -306,7 +306,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void ofALongErrorWholeCharactersAreKept() {
+    void longRejectReasonIsTruncatedAtACharacterBoundary() {
         command("queue.create", "{'queue':'e'}");
         command("queue.publish", "{'queue':'e','payload':'x'}");
         command("queue.receive", "{'queue':'e'}");
@@ -315,7 +315,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void aMessageThatIsReleasedDoesNotDieOfIt() {
+    void releaseDoesNotCountTowardMaxDeliveries() {
         command("queue.create", "{'queue':'r','max_deliveries':1}");
         command("queue.publish", "{'queue':'r','payload':'x'}");
         assertThat(command("queue.receive", "{'queue':'r'}")).contains("'receipt':'1-1'");
@@ -332,7 +332,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void whoWaitsIsToldThatTheQueueIsGone() {
+    void longPollReturns404WhenQueueIsDeleted() {
         ask("PUT /api/v1/queues/gone", "");
         CompletableFuture<HttpResponse<String>> waiting = server.sendAsync(
                 "POST /api/v1/queues/gone/receive", "{\"consumer\":\"c\",\"wait_ms\":30000}", BodyHandlers.ofString());
@@ -343,7 +343,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void whoWaitsGetsWhatIsPublished() {
+    void longPollReturnsMessagePublishedWhileWaiting() {
         ask("PUT /api/v1/queues/w", "");
         CompletableFuture<HttpResponse<String>> waiting = server.sendAsync(
                 "POST /api/v1/queues/w/receive", "{\"consumer\":\"c\",\"wait_ms\":30000}", BodyHandlers.ofString());
@@ -356,7 +356,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void payloadsOfEverySizeComeBackAsTheyWere() {
+    void payloadsRoundTripUpToTheSizeLimit() {
         ask("PUT /api/v1/queues/l", "");
         for (int size : new int[] {0, 1, 16_384, 16_385, 65_536}) {
             String payload = "p".repeat(size);

@@ -19,7 +19,7 @@ final class RecreatedGroupReceiptTest {
     }
 
     @Test
-    void aReceiptOfADeletedRoomSettlesNoEventOfTheNextOne() {
+    void receiptFromDeletedStreamCannotAckEventOfRecreatedStream() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             HttpTranscript transcript = new HttpTranscript(server);
             assertThat(createAndReceive(transcript)).contains("'receipt':'0-1'");

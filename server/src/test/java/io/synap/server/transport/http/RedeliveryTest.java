@@ -18,7 +18,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A delivery that follows another one says so, also if the earlier one does not count. */
+/** A repeated delivery has the {@code redelivered} flag, even if the earlier delivery was not counted. */
 final class RedeliveryTest {
     private static final String FIRST = "\"delivery_count\":1,\"redelivered\":false";
     private static final String AGAIN = "\"delivery_count\":1,\"redelivered\":true";
@@ -81,7 +81,7 @@ final class RedeliveryTest {
     }
 
     @Test
-    void theJavaClientMarksAReleasedEventWithoutAFurtherRecordComponent() {
+    void javaClientFlagsRedeliveryWithoutChangingGroupDeliveryRecordShape() {
         LogServerFixture server = LogServerFixture.shared();
         String name = LogServerFixture.newId();
         String room = "/api/v1/streams/" + name;

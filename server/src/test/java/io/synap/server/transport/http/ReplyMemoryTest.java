@@ -16,7 +16,7 @@ class ReplyMemoryTest {
     private static final long ALL = 1L << 50;
 
     @Test
-    void popWaitsAndIsRefusedWithoutAChange() {
+    void popWaitsOrFailsWithoutDataLossWhenReplyMemoryIsExhausted() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             server.ask("POST /api/v1/command", command("list.rpush", "{'key':'l','values':['first']}"));
             String pop = command("list.lpop", "{'key':'l'}");
@@ -35,7 +35,7 @@ class ReplyMemoryTest {
     }
 
     @Test
-    void transactionLeavesAValueThatItCannotReturn() {
+    void transactionDoesNotDeleteAValueTooLargeForItsReply() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             server.ask("POST /api/v1/command", command("redis.call", "{'args':['SETRANGE','k',2000000,'x']}"));
             for (String first : List.of("kv.getdel", "kv.get")) {

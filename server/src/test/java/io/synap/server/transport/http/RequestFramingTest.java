@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Requests that a proxy and the server could read as different ones. Each ends with a second request, which must not be
- * executed.
+ * Tests request smuggling: requests that a proxy and the server could frame differently. Each ends with a second
+ * request, which must not be executed.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RequestFramingTest {
@@ -61,7 +61,7 @@ final class RequestFramingTest {
     }
 
     @Test
-    void whatTheServerRepeatsCannotAddHeaders() throws IOException {
+    void echoedRequestValuesCannotInjectResponseHeaders() throws IOException {
         String end = "Connection: close\r\n\r\n";
         for (String request : new String[] {
             "GET /health HTTP/1.1\r\nHost: localhost\r\nX-Request-Id: a\rInjected: b\r\n",

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The headers that protect answers in a browser, and compressed answers. */
+/** Tests security headers and response compression. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ResponseHeadersTest {
     private static final String READ_SEVERAL = "POST /api/v1/kv/mget";
@@ -35,7 +35,7 @@ final class ResponseHeadersTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"GET /health", "GET /api/v1/kv/large", "GET /api/v1/kv/none", "GET /no/route", "GET /metrics"})
-    void aBrowserMayNotExecuteOrEmbedAnAnswer(String line) {
+    void securityHeadersForbidScriptExecutionAndFraming(String line) {
         HttpResponse<byte[]> answer = server.send(line, "", "accept", "text/html,application/xhtml+xml,*/*;q=0.8");
         assertThat(answer.headers().map())
                 .containsKeys("referrer-policy", "permissions-policy")
@@ -46,7 +46,7 @@ final class ResponseHeadersTest {
     }
 
     @Test
-    void aLargeAnswerIsCompressedForClientsThatAcceptIt() throws IOException {
+    void largeResponseIsGzippedWhenClientAcceptsIt() throws IOException {
         HttpResponse<byte[]> plain = server.send(READ_SEVERAL, LARGE);
         HttpResponse<byte[]> compressed = server.send(READ_SEVERAL, LARGE, "accept-encoding", "br, gzip;q=0.5");
         assertThat(plain.headers().firstValue("content-encoding")).isEmpty();
@@ -59,7 +59,7 @@ final class ResponseHeadersTest {
     }
 
     @Test
-    void otherAnswersAreNotCompressed() throws IOException {
+    void smallResponsesSingleValuesAndSseAreNotCompressed() throws IOException {
         for (String line : new String[] {"GET /health", "GET /api/v1/kv/large", "GET /api/v1/kv/large?raw"}) {
             assertThat(server.send(line, "", "accept-encoding", "gzip")
                             .headers()

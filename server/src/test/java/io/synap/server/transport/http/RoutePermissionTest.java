@@ -18,9 +18,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Every route, path and command over HTTP and WebSockets asks whether it may be executed, before it does anything. */
+/** Every route, path and command over HTTP and WebSockets checks permissions before it has any effect. */
 class RoutePermissionTest {
-    /** Ways to other commands, which are asked about themselves. */
+    /** Entry points that only dispatch to other commands, which are authorized individually. */
     private static final Set<String> WAYS = Set.of("server.call", "server.connect");
 
     private static HttpServerFixture server;
@@ -37,7 +37,7 @@ class RoutePermissionTest {
     }
 
     @Test
-    void everyRouteIsRefused() {
+    void denyAllRuleRejectsEveryRoute() {
         List<String> passed = new ArrayList<>();
         List<HttpRoute> routes = TestRoutes.all();
         for (HttpRoute route : routes) {
@@ -65,7 +65,7 @@ class RoutePermissionTest {
     }
 
     @Test
-    void everyPathOfEventsIsRefused() throws IOException {
+    void denyAllRuleRejectsEverySubscriptionPath() throws IOException {
         List<SubscriptionRoute> paths = TestRoutes.livePaths();
         for (SubscriptionRoute subscriptionRoute : paths) {
             String head = "GET " + concrete(subscriptionRoute.template())
@@ -84,7 +84,7 @@ class RoutePermissionTest {
     }
 
     @Test
-    void everyCommandIsRefused() throws IOException {
+    void denyAllRuleRejectsEveryCommandOverHttpAndWebSocket() throws IOException {
         Set<String> names = TestRoutes.commands().names();
         try (RawWebSocketClient socket = RawWebSocketClient.open(server, "/ws")) {
             for (String name : names) {

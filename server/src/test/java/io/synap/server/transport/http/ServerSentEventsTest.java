@@ -51,7 +51,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void theHeadSaysWhatFollows() throws IOException {
+    void streamStartsWithSseHeadersAndAConnectedEvent() throws IOException {
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             assertThat(events.head())
                     .startsWith("HTTP/1.1 200")
@@ -68,7 +68,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void whatIsWrongIsToldAsAnyErrorIs() throws IOException {
+    void invalidSubscriptionGetsARegularHttpError() throws IOException {
         assertThat(server.ask("GET /api/v1/pubsub/live", "")).startsWith("400").contains("INVALID_ARGUMENT");
         assertThat(server.ask("GET /api/v1/pubsub/live?channel=a", "")).startsWith("400");
         assertThat(server.exchange("GET " + LIVE + " HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n"))
@@ -76,7 +76,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void lineEndsInStoredJsonDoNotEndTheData() throws IOException {
+    void newlinesInJsonPayloadDoNotBreakSseFraming() throws IOException {
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             publish("{\"a\":\n1,\r\n\"b\":2}");
@@ -85,7 +85,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void anIdleStreamStaysAndIsShownAmongTheConnections() throws IOException {
+    void idleStreamGetsPingsAndAppearsInClientList() throws IOException {
         restartWith(HttpServerFixture.NEVER_MILLIS, 1);
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
@@ -102,7 +102,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void aStreamOutlivesTheTimeoutsOfRequests() {
+    void requestTimeoutsDoNotCloseAnSseStream() {
         server.close();
         server = new HttpServerFixture(HttpServerFixture.timeouts(300, 300));
         TimingRetries.untilOnePasses(_ -> {
@@ -120,7 +120,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void aClientThatTakesNothingIsLetGo() throws IOException {
+    void stalledClientIsDisconnected() throws IOException {
         restartWith(2_000, HttpServerFixture.NEVER_MILLIS);
         String large = "x".repeat(16_000);
         try (SseTestClient events = SseTestClient.open(server, LIVE + "&policy=drop-oldest")) {
@@ -132,7 +132,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void aSlowClientIsToldThatItsSubscriptionHasEnded() throws IOException {
+    void slowConsumerReceivesAnEndEvent() throws IOException {
         String large = "x".repeat(16_000);
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
@@ -147,7 +147,7 @@ final class ServerSentEventsTest {
 
     /** The end of the stream starts the next request, while the handler of the publisher runs. */
     @Test
-    void anInvalidRequestBehindASlowStreamLeavesThePublishersReplyAlone() throws IOException {
+    void invalidRequestPipelinedAfterSlowStreamDoesNotCorruptPublisherReply() throws IOException {
         String body = "{\"command\":\"pubsub.publish\",\"payload\":{\"topic\":\"a\",\"payload\":\"" + "x".repeat(60_000)
                 + "\"}}";
         List<Socket> streams = new ArrayList<>();
@@ -174,7 +174,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void aSlowReaderGetsEverythingInOrderAsLongAsItFits() throws IOException {
+    void readerWithinBufferLimitReceivesAllEventsInOrder() throws IOException {
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             String large = "x".repeat(1_000);
@@ -186,7 +186,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void aServerThatStopsEndsItsStreams() throws IOException {
+    void shutdownClosesSseStreams() throws IOException {
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
             server.stopServing();

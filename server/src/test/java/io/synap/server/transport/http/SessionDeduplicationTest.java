@@ -18,12 +18,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** A request that is sent again with its number is answered as before and executed once. */
+/** A request that is retried with the same sequence number is executed once and gets the original reply. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SessionDeduplicationTest {
     /**
-     * For every command: what comes before | the command, which is sent twice | what others do in between | a question
-     * -> what its answer has in it. Each % is a name of its own.
+     * One line per command: setup | the command, which is sent twice | other writes in between | a query -> a part of
+     * its expected result. Each % is a unique name.
      */
     private static final String CASES = """
         kv.set {'key':'%','value':'old'} | kv.set {'key':'%','value':'v','get':true} | kv.set {'key':'%','value':'other'} | kv.get {'key':'%'} -> 'other'
@@ -83,21 +83,21 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void byPostEveryCommandIsExecutedOnce() throws IOException {
+    void retriedCommandOverHttpPostIsExecutedOnce() throws IOException {
         try (SessionTestClient speaker = SessionTestClient.byPost(server, new IdempotencySessionId(1, 1))) {
             everyCommandIsExecutedOnce("post", speaker);
         }
     }
 
     @Test
-    void byTextEveryCommandIsExecutedOnce() throws IOException {
+    void retriedCommandOverJsonWebSocketIsExecutedOnce() throws IOException {
         try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new IdempotencySessionId(2, 2))) {
             everyCommandIsExecutedOnce("text", speaker);
         }
     }
 
     @Test
-    void byProtobufEveryCommandIsExecutedOnce() throws IOException {
+    void retriedCommandOverProtobufIsExecutedOnce() throws IOException {
         try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(3, 3))) {
             everyCommandIsExecutedOnce("proto", speaker);
         }
@@ -145,7 +145,7 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void otherCommandsRefuseANumber() throws IOException {
+    void commandsWithoutDeduplicationRejectASequenceNumber() throws IOException {
         Set<String> inSessions = inSessions();
         try (SessionTestClient text = SessionTestClient.byText(server.port(), new IdempotencySessionId(4, 4));
                 SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(5, 5))) {
@@ -163,7 +163,7 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void aNumberBelongsToASessionAndIsNotAnsweredYet() throws IOException {
+    void invalidSessionIdOrSequenceNumberIsRejected() throws IOException {
         String set = "'command':'kv.set','payload':{'key':'k','value':'v'}";
         for (String stamp : List.of(
                 "'number':1",
@@ -186,7 +186,7 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void whatIsNoLongerKnownIsSaidAndNotExecuted() throws IOException {
+    void retryWithDiscardedResultFailsWithoutReexecution() throws IOException {
         try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(7, 7))) {
             String increment = "kv.incr {'key':'passed'}";
             assertThat(proto.ask(1, 1, increment)).contains("'value':1");
@@ -209,7 +209,7 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void manyDeletionsOfOneRequestGoOnWhereTheyWere() throws IOException {
+    void largeMsetAndMdelAreDeduplicatedOnRetry() throws IOException {
         StringBuilder keys = new StringBuilder();
         StringBuilder pairs = new StringBuilder();
         for (int i = 0; i < 600; i++) {

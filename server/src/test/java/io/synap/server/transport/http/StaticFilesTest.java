@@ -30,7 +30,7 @@ final class StaticFilesTest {
     }
 
     @Test
-    void pageLoadsOnlyItsOwnFilesByRelativeAddresses() {
+    void consolePageHasSelfOnlyCspAndRelativeAssetUrls() {
         HttpResponse<byte[]> page = server.send("GET /", "", "accept", "text/html");
 
         assertThat(page.headers().allValues("content-security-policy"))
@@ -58,7 +58,7 @@ final class StaticFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {SCRIPT, "GET /openapi.json"})
-    void fileThatTheBrowserHasIsNotSentAgain(String file) {
+    void cachedFileIsRevalidatedWith304(String file) {
         HttpResponse<byte[]> first = server.send(file, "");
         String tag = first.headers().firstValue("etag").orElseThrow();
 
@@ -71,7 +71,7 @@ final class StaticFilesTest {
     @ValueSource(
             strings = {"none.js", "..%2FStaticFiles.class", "%2e%2e%2fconsole%2findex.js", "index.js.map", "a/index.js"
             })
-    void otherFilesDoNotExist(String name) {
+    void unknownFilesAndPathTraversalReturn404(String name) {
         assertThat(server.send("GET /console/" + name, "").statusCode()).isEqualTo(404);
     }
 

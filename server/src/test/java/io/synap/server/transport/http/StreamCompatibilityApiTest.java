@@ -9,7 +9,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Rooms by the envelope and the compatibility routes, with the shapes of the hivellm/synap-compatible API. */
+/**
+ * Tests rooms through the command envelope and the compatibility routes, with the response formats of the
+ * hivellm/synap-compatible API.
+ */
 final class StreamCompatibilityApiTest {
     private static final String SHORT = """
         POST   {}/stream/s {}                             -> 200 {'success':true,'room':'s','created':true}
@@ -61,12 +64,12 @@ final class StreamCompatibilityApiTest {
     }
 
     @Test
-    void shortRoutesAlsoAnswerUnderThePrefix() {
+    void compatibilityRoutesAlsoWorkUnderApiV1() {
         checkShort(SHORT.replace("{}/", "/api/v1/"));
     }
 
     @Test
-    void theEnvelopeHasTheSameCommands() {
+    void streamCommandsWorkThroughTheCommandEnvelope() {
         List<String> wrong = new ArrayList<>();
         try (HttpServerFixture server = new HttpServerFixture()) {
             for (String line : ENVELOPE.strip().split("\n", -1)) {
@@ -88,7 +91,7 @@ final class StreamCompatibilityApiTest {
         assertThat(wrong).isEmpty();
     }
 
-    /** Each JSON value is read as what it was when it was published: by clients that parse its bytes, and by REST. */
+    /** Each JSON value keeps its published type, both for clients that parse its bytes and over REST. */
     @Test
     void eventsKeepTheTypeOfTheirData() {
         String texts = "'42','true','{}','null','[1]','12345678901234567890','x','','grüße'";

@@ -55,7 +55,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void roomsAreMadeChangedShownAndRemoved() {
+    void streamsCanBeCreatedUpdatedReadAndDeleted() {
         talk("""
             GET    /api/v1/streams/r1                            -> 404 ROOM_NOT_FOUND
             PUT    /api/v1/streams/r1                            -> 201 {'room':'r1','epoch':#,'length':0,'first_offset':0,'next_offset':0,'last_stream_id':'0-0','bytes':#,'entries_added':0,'created_at':#,'oldest_event_at':null,'retention':{'count':null,'bytes':null,'age_ms':null},'compaction':'none'}
@@ -71,7 +71,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void eventsAreAppendedAndReadFromWhereOneLikes() {
+    void appendedEventsCanBeReadFromAnyPosition() {
         talk("""
             POST /api/v1/streams/e1/events {'event':'a'}         -> 404 ROOM_NOT_FOUND
             GET  /api/v1/streams/e1/events                       -> 404 ROOM_NOT_FOUND
@@ -114,7 +114,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void everythingThatBelongsToAnEventComesBack() {
+    void allEventFieldsRoundTrip() {
         talk("""
             PUT  /api/v1/streams/m1 {'compaction':'none'}        -> 201 {'room':'m1','epoch':#,'length':0,'first_offset':0,'next_offset':0,'last_stream_id':'0-0','bytes':#,'entries_added':0,'created_at':#,'oldest_event_at':null,'retention':{'count':null,'bytes':null,'age_ms':null},'compaction':'none'}
             POST /api/v1/streams/m1/events {'event':'e','data':[1,2],'key':'k','headers':{'h':'v'},'correlation_id':'c','metadata':{'user_id':'u','version':2},'fields':{'temp':'20'}} -> 201 {'id':'m1:#:0','stream_id':'#-#','offset':0,'room':'m1'}
@@ -135,7 +135,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void largeEventsComeBackWhole() {
+    void largeEventsRoundTripUpToTheSizeLimit() {
         server.ask("PUT /api/v1/streams/large", "");
         String data = "0123456789".repeat(20_000);
         assertThat(server.ask("POST /api/v1/streams/large/events", "{'event':'big','data':'" + data + "'}"))
@@ -148,7 +148,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void readingWaitsForWhatIsNotThereYet() {
+    void longPollReadReturnsEventPublishedWhileWaiting() {
         server.ask("PUT /api/v1/streams/w1", "");
         assertThat(server.ask("GET /api/v1/streams/w1/events?wait_ms=20", ""))
                 .isEqualTo("200 {'data':[],'metadata':{'limit':100,'next_offset':0,'more':false,'cursor':null}}");
@@ -162,7 +162,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void aPageOfManyEventsGoesOnWhereItEnded() {
+    void pagingByNextOffsetReturnsEveryEventOnce() {
         server.ask("PUT /api/v1/streams/many", "");
         StringBuilder batch = new StringBuilder("{'events':[");
         for (int i = 0; i < 500; i++) {
@@ -224,7 +224,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void causesAreFollowedAcrossRooms() {
+    void causationChainIsTraversedAcrossStreams() {
         String root = publish("orders", "'event':'placed','correlation_id':'tx'");
         String paid = publish("payments", "'event':'paid','correlation_id':'tx','causation_id':'" + root + "'");
         String sent = publish("shipping", "'event':'sent','correlation_id':'tx','causation_id':'" + paid + "'");
@@ -258,7 +258,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void groupsShareEventsUnderLeases() {
+    void sharedGroupLeasesAcksAndRedrivesEvents() {
         publish("g1", "'event':'one','stream_id':'5-1'");
         publish("g1", "'event':'two','stream_id':'5-2'");
         publish("g1", "'event':'three','stream_id':'5-3'");
@@ -362,7 +362,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void receivingWaitsForEvents() {
+    void groupReceiveLongPollsForNewEvents() {
         server.ask("PUT /api/v1/streams/g2", "");
         server.ask("PUT /api/v1/streams/g2/groups/g", "");
         CompletableFuture<String> waiting = CompletableFuture.supplyAsync(

@@ -59,7 +59,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void aBodyMayBeLargerThanTheLimitOfOthers() {
+    void streamedUploadMayExceedTheRegularBodyLimit() {
         try (HttpServerFixture small = new HttpServerFixture()) {
             int lines = 2 * HttpServerFixture.LIMITS.bodyBytesMax() / LINE.length();
             // The timeout applies to this request too.
@@ -77,7 +77,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void aSenderThatStallsGetsAnAnswer() throws IOException {
+    void stalledUploadGets408() throws IOException {
         HttpLimits usual = HttpServerFixture.LIMITS;
         HttpLimits hasty =
                 new HttpLimits(usual.bodyBytesMax(), 1 << 20, 64, 16 << 10, 16 << 10, 10_000, 200, 30_000, 0);
@@ -93,7 +93,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void theConnectionServesFurtherRequests() throws IOException {
+    void connectionIsReusableAfterAStreamedUpload() throws IOException {
         String chunks = Integer.toHexString(LINE.length()) + "\r\n" + LINE + "\r\n0\r\n\r\n";
         String requests = head(project, length(1)) + LINE
                 + head(project, "Transfer-Encoding: chunked\r\n") + chunks
@@ -106,7 +106,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void aClientThatAsksSendsItsBodyOnlyIfItIsWanted() throws IOException {
+    void expectContinueGets100OnlyIfTheUploadIsAccepted() throws IOException {
         try (Socket wanted = send(head(project, length(1) + EXPECT));
                 Socket refused = send(head("absent", length(1) + EXPECT))) {
             assertThat(readHead(refused)).startsWith("HTTP/1.1 404").containsIgnoringCase("connection: close");
@@ -117,7 +117,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void aRefusalReachesAClientThatReadsOnlyAfterItsWholeBody() throws IOException {
+    void errorResponseReachesClientThatSendsWholeBodyFirst() throws IOException {
         int lines = 300_000;
         try (Socket socket = send(head("absent", length(lines)) + LINE.repeat(lines))) {
             assertThat(new String(socket.getInputStream().readAllBytes(), US_ASCII))
@@ -127,7 +127,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void aClientMayCloseItsSideAfterTheWholeBody() throws IOException {
+    void uploadSucceedsWhenClientHalfClosesAfterTheBody() throws IOException {
         int lines = 100;
         try (Socket socket = send(head(project, length(lines)) + LINE.repeat(lines))) {
             socket.shutdownOutput();
@@ -138,7 +138,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void aBodyThatBreaksOffIsNoWholeFile() throws IOException {
+    void disconnectDuringUploadMarksTheFileFailed() throws IOException {
         for (boolean resets : List.of(true, false)) {
             try (Socket socket = send(head(project, length(1000) + EXPECT))) {
                 assertThat(readHead(socket)).startsWith("HTTP/1.1 100");
@@ -152,7 +152,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void uploadsAreLimitedAndDoNotHoldUpLines() throws IOException {
+    void concurrentUploadLimitDoesNotBlockLogIngestion() throws IOException {
         List<Socket> open = new ArrayList<>();
         try {
             for (int i = 0; i < SynapConfig.defaults().logs().uploadsMax(); i++) {

@@ -33,7 +33,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void topicsAreMadeShownAndRemoved() {
+    void topicsCanBeCreatedReadAndDeleted() {
         talk("""
             GET    /api/v1/topics/a                                                       -> 404 TOPIC_NOT_FOUND
             POST   /api/v1/topics/a {'num_partitions':2,'retention':{'count':10,'age_ms':60000},'compaction':'key'} -> 201 {'success':true,'topic':'a','num_partitions':2,'replication_factor':1}
@@ -50,7 +50,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void thePartitionOfARequestAppliesToItsEvents() {
+    void batchPartitionIdIsTheDefaultForItsEvents() {
         talk("""
             POST   /api/v1/topics/chosen {'num_partitions':3}  -> 201 {'success':true,'topic':'chosen','num_partitions':3,'replication_factor':1}
             POST   /api/v1/topics/chosen/events {'partition_id':2,'events':[{'key':'a'},{'key':'b'},{'key':'c'},{'data':1,'partition_id':0}]} -> 201 {'results':[{'partition_id':2,'offset':0},{'partition_id':2,'offset':1},{'partition_id':2,'offset':2},{'partition_id':0,'offset':0}],'topic':'chosen'}
@@ -93,7 +93,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void eachRetentionPolicyHasItsBound() {
+    void eachRetentionPolicyTypeSetsOnlyItsOwnLimit() {
         talk("""
             POST /topics/t1 {'num_partitions':1,'retention_policy':{'type':'Time','retention_secs':60,'max_bytes':1}} -> 200 {'success':true,'topic':'t1','num_partitions':1,'replication_factor':1}
             POST /topics/t2 {'num_partitions':1,'retention_policy':{'type':'Size','max_bytes':1000}}      -> 200 {'success':true,'topic':'t2','num_partitions':1,'replication_factor':1}
@@ -114,7 +114,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void whatIsWrongIsRefused() {
+    void invalidTopicRequestsAreRejected() {
         talk("""
             POST /api/v1/topics/w {'num_partitions':0}                                     -> 400 INVALID_ARGUMENT
             POST /api/v1/topics/w {'num_partitions':65}                                    -> 400 INVALID_ARGUMENT
@@ -128,7 +128,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void listsComeInPages() {
+    void topicListIsPaginatedWithACursor() {
         for (String name : new String[] {"z3", "z1", "z2"}) {
             talk("POST /topics/" + name + " {'num_partitions':1} -> 200 {'success':true,'topic':'" + name
                     + "','num_partitions':1,'replication_factor':1}");
@@ -141,7 +141,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void eventsGoToTheirKeysPartitionOrTakeTurns() {
+    void eventsArePartitionedByKeyOrRoundRobin() {
         // The partitions of the keys are those that the hash of Kafka gives.
         talk("""
             POST /topics/k {'num_partitions':5}                                    -> 200 {'success':true,'topic':'k','num_partitions':5,'replication_factor':1}
@@ -189,7 +189,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void theEnvelopePublishesAndConsumes() {
+    void topicCommandsWorkThroughTheCommandEnvelope() {
         assertThat(transcript.command("topic.create", "{'topic':'v','num_partitions':2}"))
                 .isEqualTo("{'success':true,'topic':'v','num_partitions':2,'replication_factor':1}");
         assertThat(transcript.command("topic.publish", "{'topic':'v','event_type':'e','data':[1,2],'partition_id':1}"))
@@ -206,7 +206,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void requestsWithoutKeysTakeTurnsAndKeepTogether() {
+    void keylessBatchesAreAssignedRoundRobinWithoutSplitting() {
         talk("POST /topics/turns {'num_partitions':3} -> 200"
                 + " {'success':true,'topic':'turns','num_partitions':3,'replication_factor':1}");
         for (int i = 0; i < 30; i++) {
@@ -224,7 +224,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void aTopicIsMadeAsAWholeOrNotAtAll() {
+    void topicCreationIsAtomic() {
         talk("""
             POST   /stream/whole%2F1 {}                -> 200 {'success':true,'room':'whole/1','created':true}
             POST   /topics/whole {'num_partitions':3}  -> 409 {'error':'the room 'whole/1' exists','code':'ROOM_EXISTS'}
@@ -240,7 +240,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void thereAreAsManyRoomsAsTheLimitAllows() {
+    void topicCreationFailsWhenPartitionsExceedTheRoomLimit() {
         int made = 0;
         String answer = transcript.ask("POST /api/v1/topics/many0", "{'num_partitions':64}");
         while (answer.startsWith("201")) {

@@ -52,7 +52,7 @@ final class TrustedProxiesTest {
         Forwarded: for=192.0.2.7 | X-Forwarded-For: 192.0.2.7                 > 192.0.2.7
         X-Forwarded-For: nobody, 192.0.2.7                                    > 192.0.2.7
         """)
-    void theLastAddressThatIsNoTrustedProxyIsTheClient(String headers, String client) throws IOException {
+    void clientIpIsTheRightmostUntrustedForwardedAddress(String headers, String client) throws IOException {
         assertThat(get(server, "/api/v1/clients", headers)).contains("\"addr\":\"" + client + "\"");
         assertThat(get(direct, "/api/v1/clients", headers)).contains("\"addr\":\"127.0.0.1:");
     }
@@ -69,7 +69,7 @@ final class TrustedProxiesTest {
         X-Forwarded-Proto: gopher                             > http or https
         X-Forwarded-Host: localhost, localhost                > one value
         """)
-    void unclearHeadersAreRefusedFromAProxyAndIgnoredFromOthers(String headers, String reason) throws IOException {
+    void invalidForwardedHeadersAreRejectedFromProxiesAndIgnoredFromOtherPeers(String headers, String reason) throws IOException {
         assertThat(get(server, "/health", headers)).startsWith("HTTP/1.1 400").contains(reason);
         assertThat(get(direct, "/health", headers)).startsWith("HTTP/1.1 200");
     }
@@ -90,7 +90,7 @@ final class TrustedProxiesTest {
         Host: 0.0.0.0:15500                     > 403
         Host: evil.example/.synap.svc           > 403
         """)
-    void anExposedServerAnswersToItsNamesAndAddresses(String host, int status) throws IOException {
+    void exposedServerAcceptsOnlyConfiguredHostnamesAndIpLiterals(String host, int status) throws IOException {
         assertThat(get(direct, "/health", host)).startsWith("HTTP/1.1 " + status);
     }
 
@@ -107,7 +107,7 @@ final class TrustedProxiesTest {
     }
 
     @Test
-    void aProxyNamesTheHostAndProtocolThatThePageHasUsed() throws IOException {
+    void originCheckUsesForwardedHostAndProtoFromTrustedProxy() throws IOException {
         String page = "Origin: https://synap.example.com | ";
         String proxy = "X-Forwarded-Proto: https | X-Forwarded-Host: ";
         assertThat(get(server, "/health", page + proxy + "synap.example.com")).startsWith("HTTP/1.1 200");
@@ -125,7 +125,7 @@ final class TrustedProxiesTest {
         "https://evil.example/.example.org, 403",
         "https://evilexample.org, 403"
     })
-    void aWildcardAllowsTheOriginsBelowADomain(String origin, int status) throws IOException {
+    void wildcardOriginMatchesOnlySubdomains(String origin, int status) throws IOException {
         assertThat(get(direct, "/health", "Origin: " + origin)).startsWith("HTTP/1.1 " + status);
     }
 }

@@ -60,7 +60,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void everyWaitEndsAndTakesNothingLater() throws IOException {
+    void everyBlockingCommandCanBeCancelledAndConsumesNothing() throws IOException {
         assertThat(TestRoutes.commands().names().stream()
                         .filter(name -> !CommandSamples.isApart(name) && !name.equals("changes.read"))
                         .map(CommandCatalogue::get)
@@ -105,7 +105,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void nextWaiterGetsTheItem() throws IOException {
+    void itemGoesToNextWaiterAfterFirstIsCancelled() throws IOException {
         sendPop(1, "");
         sendPop(2, "");
         assertCancelled("1");
@@ -114,7 +114,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void sessionContinuesAfterACancelledNumber() throws IOException {
+    void sessionDeduplicationStillWorksAfterACancelledRequest() throws IOException {
         String session = ",'session':'" + "1".repeat(32) + "'";
         sendPop(1, session + ",'number':1");
         assertCancelled("1");
@@ -126,7 +126,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void cancelAndOtherCommandsPassAThousandWaits() throws IOException {
+    void cancelAndOtherCommandsRunWhile1024RequestsAreBlocked() throws IOException {
         for (int id = 0; id < 1024; id++) {
             sendPop(id, "");
         }
@@ -138,7 +138,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void readOfTheChangeFeedEndsWithACancelOrItsConnection() throws IOException {
+    void changeFeedLongPollEndsOnCancelOrDisconnect() throws IOException {
         try (HttpServerFixture logged = HttpServerFixture.ofMajority();
                 RawWebSocketClient reader = RawWebSocketClient.open(logged, "/ws")) {
             String read = "{'match':'nothing','wait_ms':300000}";

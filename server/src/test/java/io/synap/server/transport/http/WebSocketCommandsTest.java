@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands over a WebSocket: answered as by POST, in order, within bounds. */
+/** Tests commands over a WebSocket: parity with HTTP POST, ordering and limits. */
 final class WebSocketCommandsTest {
     private static final WebSocketSettings USUAL = WebSocketSettings.DEFAULTS;
 
@@ -35,7 +35,7 @@ final class WebSocketCommandsTest {
     Path folder;
 
     @Test
-    void commandsAreAnsweredAsByPost() throws IOException {
+    void repliesHaveTheSameFormatAsOverHttpPost() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
                 RawWebSocketClient client =
                         RawWebSocketClient.open(server, "/ws", "Sec-WebSocket-Protocol: synap.v1.json")) {
@@ -66,7 +66,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void whatIsNoCommandIsToldSoAndTheConnectionStays() throws IOException {
+    void invalidCommandGetsAnErrorAndConnectionStaysOpen() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.text("[]").readText())
@@ -84,7 +84,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void messagesWaitForMemoryAndCountForTheirLengthMeanwhile() throws IOException {
+    void messagesWaitForHeapBudgetAndAreChargedByLengthMeanwhile() throws IOException {
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         long before = heapBudget.reservedBytes();
         long others = heapBudget.bytesMax() - before;
@@ -105,7 +105,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void aWaitingCommandIsOvertaken() throws IOException {
+    void blockingCommandDoesNotDelayLaterCommands() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
@@ -118,7 +118,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void whoLeavesWhileItWaitsTakesNothing() throws IOException {
+    void clientDisconnectedDuringBlockingReceiveConsumesNoMessage() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
@@ -135,7 +135,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void noMoreThanSoManyCommandsAreUnderWay() throws IOException {
+    void inFlightCommandsPerConnectionAreLimited() throws IOException {
         WebSocketSettings few =
                 new WebSocketSettings(true, 1 << 20, 8L << 20, 64L << 20, 100, 4, 30_000, 90_000, 120_000, false);
         try (HttpServerFixture server = new HttpServerFixture(few);
@@ -165,7 +165,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void largeValuesComeInFragments() throws IOException {
+    void largeValueRoundTripsInAFragmentedReply() throws IOException {
         String value = "0123456789".repeat(90_000);
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
@@ -180,7 +180,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void underFsyncAlwaysNoAnswerShowsWhatIsNotSynced() throws Exception {
+    void fsyncAlwaysDelaysRepliesUntilDataIsSynced() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
         WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
         NodePersistence kept = NodePersistence.open(
@@ -258,7 +258,7 @@ final class WebSocketCommandsTest {
 
     @Test
     @Tag("ci")
-    void whoReadsNothingForLongIsClosedAndLeavesNoMemory() throws IOException {
+    void clientThatStopsReadingIsDisconnected() throws IOException {
         WebSocketSettings strict =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 2_000, false);
         try (HttpServerFixture server = new HttpServerFixture(strict);
@@ -277,7 +277,7 @@ final class WebSocketCommandsTest {
         }
     }
 
-    /** Sends until it cannot. */
+    /** Sends requests until a write fails. */
     private static void askMuch(RawWebSocketClient client) {
         try {
             for (int i = 0; i < 20_000; i++) {
@@ -289,7 +289,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void aServerThatStopsSaysSo() throws IOException {
+    void shutdownClosesWebSocketsWithCode1001() throws IOException {
         HttpServerFixture server = new HttpServerFixture(USUAL);
         RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
         try (client) {

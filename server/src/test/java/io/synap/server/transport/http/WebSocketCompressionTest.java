@@ -70,7 +70,7 @@ final class WebSocketCompressionTest {
                 "permessage-deflate; unheard_of, permessage-deflate"
                         + " | permessage-deflate; server_no_context_takeover"
             })
-    void theFirstOfferThatCanBeKeptIsTaken(String offer, String answer) throws IOException {
+    void firstSupportedDeflateOfferIsAccepted(String offer, String answer) throws IOException {
         try (RawWebSocketClient client = open(offer)) {
             assertThat(client.status()).isEqualTo("101");
             assertThat(client.header(EXTENSION)).isEqualTo(answer);
@@ -79,7 +79,7 @@ final class WebSocketCompressionTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8, 9, 10, 11, 12, 13, 14, 15})
-    void messagesComeBackWhateverTheWindow(int bits) throws Exception {
+    void messagesRoundTripWithEveryWindowSize(int bits) throws Exception {
         try (RawWebSocketClient client = open("permessage-deflate; server_max_window_bits=" + bits)) {
             byte[] content = text(100_000, bits);
             client.send(FIN | TEXT, content);
@@ -92,7 +92,7 @@ final class WebSocketCompressionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"permessage-deflate", "permessage-deflate; client_no_context_takeover"})
-    void aClientsMessagesAreExpanded(String offer) throws Exception {
+    void compressedClientMessagesAreInflated(String offer) throws Exception {
         boolean takeover = !offer.contains("client_no");
         Deflater deflater = new Deflater(9, true);
         try (RawWebSocketClient client = open(offer)) {
@@ -117,7 +117,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void aLastBlockMayStandWithinAMessage() throws Exception {
+    void finalDeflateBlockInsideAMessageIsAccepted() throws Exception {
         Deflater deflater = new Deflater(9, true);
         byte[] content = "one block, the last, and no more".getBytes(StandardCharsets.UTF_8);
         byte[] compressed = new byte[200];
@@ -135,7 +135,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void aBombIs1009() throws Exception {
+    void decompressionBombClosesWith1009() throws Exception {
         Deflater deflater = new Deflater(9, true);
         byte[] compressed = deflate(deflater, new byte[64 * 1024 * 1024]);
         deflater.end();
@@ -144,9 +144,9 @@ final class WebSocketCompressionTest {
         }
     }
 
-    /** Each last block makes the expander start again with a whole window, for two bytes on the wire. */
+    /** Each final deflate block costs two bytes on the wire, but makes the inflater restart with a full window. */
     @Test
-    void aMessageOfNothingButLastBlocksIs1007() throws Exception {
+    void messageOfOnlyFinalDeflateBlocksClosesWith1007() throws Exception {
         byte[] blocks = new byte[1 << 20];
         for (int i = 0; i < blocks.length; i += 2) {
             blocks[i] = 3;
@@ -157,7 +157,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void whatIsNoDeflateStreamIs1007() throws IOException {
+    void invalidDeflateDataClosesWith1007() throws IOException {
         try (RawWebSocketClient client = open("permessage-deflate")) {
             byte[] nonsense = {(byte) 0xff, (byte) 0xff, (byte) 0xff, 1, 2, 3};
             assertThat(client.send(FIN | RSV1 | TEXT, nonsense).readClose()).isEqualTo(1007);
@@ -165,7 +165,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void onlyTheFirstFrameOfAMessageSaysThatItIsCompressed() throws IOException {
+    void rsv1OnContinuationFrameClosesWith1002() throws IOException {
         try (RawWebSocketClient client = open("permessage-deflate")) {
             client.send(RSV1 | TEXT, new byte[] {0});
             assertThat(client.send(FIN | RSV1 | CONTINUATION, new byte[] {0}).readClose())
@@ -183,7 +183,7 @@ final class WebSocketCompressionTest {
         }
     }
 
-    /** Text with much that comes again, near and far. */
+    /** Returns text with many repetitions, at short and long distances. */
     private static byte[] text(int length, long seed) {
         Random random = new Random(seed);
         byte[] content = new byte[length];

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** RFC 6455 on a bare socket: what a frame may be, and what ends a connection with which code. */
+/** Tests RFC 6455 frame validation and close codes on a raw socket. */
 @TestInstance(Lifecycle.PER_CLASS)
 final class WebSocketFramesTest {
     private static final String ECHO = "/ws/echo";
@@ -46,7 +46,7 @@ final class WebSocketFramesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 125, 126, 127, 128, 65_535, 65_536, 300_000})
-    void messagesOfAllLengthsComeBack(int length) throws IOException {
+    void messagesOfEveryLengthEncodingAreEchoed(int length) throws IOException {
         byte[] content = new byte[length];
         Arrays.fill(content, (byte) '*');
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
@@ -58,7 +58,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void fragmentsAreJoinedAndControlFramesMayStandBetween() throws IOException {
+    void fragmentsAreReassembledAroundInterleavedControlFrames() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("a\u00e4").length == 3 ? Arrays.copyOf(utf8("a\u00e4"), 2) : NOTHING);
             client.send(FIN | PING, utf8("between"));
@@ -73,7 +73,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void framesMayComeByteByByte() throws IOException {
+    void frameSentByteByByteIsParsed() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             for (byte each : client.frame(FIN | TEXT, utf8("slowly, \u20ac by \ud83d\ude00"))) {
                 client.raw(each);
@@ -98,14 +98,14 @@ final class WebSocketFramesTest {
                 FIN | CONTINUATION,
                 CONTINUATION
             })
-    void whatNoFrameMayBeginWithIs1002(int first) throws IOException {
+    void invalidOpcodeOrFlagsCloseWith1002(int first) throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(first, utf8("xyz")).readClose()).isEqualTo(1002);
         }
     }
 
     @Test
-    void aMessageWithinAnotherIs1002() throws IOException {
+    void newMessageInsideFragmentedMessageClosesWith1002() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("first"));
             assertThat(client.send(FIN | TEXT, utf8("second")).readClose()).isEqualTo(1002);
@@ -113,7 +113,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void aFrameWithoutMaskIs1002() throws IOException {
+    void unmaskedFrameClosesWith1002() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.raw((byte) (FIN | TEXT), (byte) 1, (byte) 'x').readClose())
                     .isEqualTo(1002);
@@ -121,7 +121,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void aLengthThatIsNotInItsShortestFormIs1002() throws IOException {
+    void nonMinimalLengthEncodingClosesWith1002() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] said = {(byte) (FIN | TEXT), (byte) 0xfe, 0, 5, 0, 0, 0, 0};
             assertThat(client.raw(said).readClose()).isEqualTo(1002);
@@ -129,7 +129,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void aControlFrameOver125BytesIs1002() throws IOException {
+    void controlFrameOver125BytesClosesWith1002() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(FIN | PING, new byte[126]).readClose()).isEqualTo(1002);
         }
@@ -137,7 +137,7 @@ final class WebSocketFramesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"c0", "c1bf", "e08080", "eda080", "f4908080", "f8", "80", "61ff", "e282c0"})
-    void textThatIsNotUtf8Is1007AtItsFirstWrongByte(String hex) throws IOException {
+    void invalidUtf8ClosesWith1007AtTheFirstBadByte(String hex) throws IOException {
         byte[] wrong = java.util.HexFormat.of().parseHex(hex);
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] frame = client.frame(FIN | TEXT, Arrays.copyOf(wrong, 1000));
@@ -148,7 +148,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void textThatEndsWithinACharacterIs1007() throws IOException {
+    void truncatedUtf8SequenceClosesWith1007() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, new byte[] {(byte) 0xe2, (byte) 0x82});
             assertThat(client.send(FIN | CONTINUATION, NOTHING).readClose()).isEqualTo(1007);
@@ -156,7 +156,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void aMessageThatIsTooLargeIs1009BeforeItComes() throws IOException {
+    void oversizedMessageClosesWith1009BeforeItsPayloadArrives() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("a part"));
             byte[] said = {(byte) (FIN | CONTINUATION), (byte) 0xff, 0, 0, 0, 0, 0, 0x40, 0, 0, 1, 2, 3, 4};
@@ -165,7 +165,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void theLargestLengthOfAFragmentIs1009Too() throws IOException {
+    void fragmentWithMaximum64BitLengthClosesWith1009() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("a part"));
             byte[] said = {(byte) (FIN | CONTINUATION), -1, 0x7f, -1, -1, -1, -1, -1, -1, -1, 1, 2, 3, 4};
@@ -174,7 +174,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void binaryMessagesNeedTheirSubprotocol() throws IOException {
+    void frameTypeNotMatchingTheSubprotocolClosesWith1003() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.send(FIN | BINARY, NOTHING).readClose()).isEqualTo(1003);
         }
@@ -207,7 +207,7 @@ final class WebSocketFramesTest {
         "5000,1002",
         "65535,1002"
     })
-    void closeCodesAreAnsweredIfTheyMayBeSent(int sent, int answered) throws IOException {
+    void validCloseCodesAreEchoedAndInvalidCodesGet1002(int sent, int answered) throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             byte[] payload = {(byte) (sent >> 8), (byte) sent, 'b', 'y', 'e'};
             assertThat(client.send(FIN | CLOSE, payload).readClose()).isEqualTo(answered);
@@ -215,7 +215,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void aCloseFrameMayBeEmptyButNotHalfACode() throws IOException {
+    void emptyCloseFrameIsAcceptedButMalformedPayloadIsRejected() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             assertThat(client.send(FIN | CLOSE, NOTHING).readClose()).isEqualTo(1005);
         }
@@ -229,7 +229,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void whatFollowsACloseFrameIsPassedOver() throws IOException {
+    void framesAfterACloseFrameAreIgnored() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.text("before").send(FIN | CLOSE, new byte[] {3, (byte) 0xe8}).text("after");
             assertThat(client.readText()).isEqualTo("before");
@@ -249,7 +249,7 @@ final class WebSocketFramesTest {
         "Origin: http://evil.example, 403",
         "Origin: http://localhost:3000, 101"
     })
-    void handshakesAreCheckedByTheServer(String header, String status) throws IOException {
+    void handshakeWithInvalidHeadersIsRejected(String header, String status) throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", header)) {
             assertThat(client.status()).isEqualTo(status);
             if (status.equals("426")) {
@@ -259,13 +259,13 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void aPathForWebSocketsSaysSoToOthers() {
+    void plainHttpRequestToWebSocketPathGets426() {
         assertThat(server.send("GET /ws", "").statusCode()).isEqualTo(426);
         assertThat(server.send("GET /ws/nothing", "").statusCode()).isEqualTo(404);
     }
 
     @Test
-    void theAnswerToTheKeyIsThatOfTheRfc() throws IOException {
+    void secWebSocketAcceptMatchesTheRfcExample() throws IOException {
         try (RawWebSocketClient client =
                 RawWebSocketClient.open(server, "/api/v1/ws", "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==")) {
             assertThat(client.header("Sec-WebSocket-Accept")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");

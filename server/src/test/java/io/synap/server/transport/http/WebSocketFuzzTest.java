@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Nonsense on a WebSocket ends in a close frame or an answer, and the server lives on. */
+/** Random input on a WebSocket leads to a close frame or a reply, never to a crash. */
 final class WebSocketFuzzTest {
     private static final long SEED = TestSeed.get();
     private static final int ROUNDS = 600;
@@ -37,7 +37,7 @@ final class WebSocketFuzzTest {
     };
 
     @Test
-    void nonsenseIsRefusedAndTheServerLivesOn() throws IOException {
+    void randomFramesCauseNoInternalErrorOrCrash() throws IOException {
         Random random = new Random(SEED);
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
             for (int i = 0; i < ROUNDS; i++) {
@@ -53,7 +53,7 @@ final class WebSocketFuzzTest {
         }
     }
 
-    /** Sends some frames and a close frame; the code that the server answers with, 0 when it only ends. */
+    /** Sends random frames and a close frame. Returns the server's close code, or 0 if it disconnects without one. */
     private static int play(RawWebSocketClient client, Random random) throws IOException {
         try {
             for (int i = random.nextInt(12); i > 0; i--) {

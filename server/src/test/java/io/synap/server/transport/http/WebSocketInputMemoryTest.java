@@ -35,7 +35,7 @@ final class WebSocketInputMemoryTest {
     }
 
     @Test
-    void aConnectionThatIsClosedAtTheBudgetDropsItsMessage() throws IOException {
+    void connectionClosedForExceedingBufferBudgetFreesItsPartialMessage() throws IOException {
         try (HttpServerFixture server = start(256 << 10);
                 RawWebSocketClient large = RawWebSocketClient.open(server, ECHO)) {
             assertThat(large.send(BINARY, new byte[1 << 20]).readText()).isEqualTo("closed 4429");

@@ -46,14 +46,14 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void theHandshakeHasTheKeyInItsHeader() throws IOException {
+    void apiKeyInHandshakeHeaderAuthenticates() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
             assertThat(ask(client, GET)).contains("\"exists\":false");
         }
     }
 
     @Test
-    void aPageOffersItsTokenAsSubprotocol() throws IOException {
+    void tokenInSubprotocolHeaderAuthenticates() throws IOException {
         String offered = "Sec-WebSocket-Protocol: synap.v1.json, synap.token." + token;
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", offered)) {
             assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.json");
@@ -62,7 +62,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aTokenInTheAddressAuthenticatesToo() throws IOException {
+    void accessTokenQueryParameterAcceptsTokensButNotApiKeys() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws?access_token=" + token)) {
             assertThat(ask(client, GET)).contains("\"exists\":false");
         }
@@ -71,7 +71,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void theFirstMessageAuthenticates() throws IOException {
+    void connectionAuthCommandAuthenticatesAfterHandshake() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(ask(client, GET)).contains("UNAUTHENTICATED");
             assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"no\"}}"))
@@ -84,7 +84,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aLoginMustBeShortBecauseItOutlastsItsRequest() throws IOException {
+    void oversizedAuthMessageIsRejected() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             String login = "{'token':'" + key + "','note':'%s'}";
             assertThat(client.ask("connection.auth", login.formatted("x".repeat(20_000))))
@@ -129,7 +129,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aWaitingCommandEndsWhenItsPermissionDoes() throws IOException {
+    void revokingPermissionClosesConnectionWithBlockedCommand() throws IOException {
         User zoe = lab.user("zoe", PermissionGrant.of("queue", List.of("read", "configure")));
         String auth = "{\"command\":\"connection.auth\",\"payload\":{\"user\":\"zoe\",\"password\":\""
                 + AccountFixture.PASSWORD + "\"}}";
@@ -184,7 +184,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aWaitingCommandEndsWithAGrantThatIsWithdrawnBeforeTheNextCheck() throws IOException {
+    void grantAddedAndRevokedBetweenChecksStillEndsBlockedCommand() throws IOException {
         var _ = lab.user("xia", PermissionGrant.of("kv", List.of("*")));
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", basic("xia"))) {
             grant("xia", "kv", "queue");
@@ -203,7 +203,7 @@ class WebSocketLoginTest {
 
     @Test
     @Tag("nightly")
-    void aRequestOutlastsAChangeOfPermissionsThatPrecedesIt() throws IOException {
+    void longPollIsNotAbortedByAnEarlierPermissionChange() throws IOException {
         var _ = lab.user("wes", PermissionGrant.of("kv", List.of("*")));
         String head = " HTTP/1.1\r\nHost: localhost\r\n" + basic("wes") + "\r\n";
         String pop = "{\"command\":\"list.blpop\",\"payload\":{\"keys\":[\"none\"],\"wait_ms\":1200}}";
@@ -220,7 +220,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aLoginOutlastsThePermissionsOfTheOneBefore() throws IOException {
+    void pendingLoginSurvivesPermissionChangeOfPreviousCredentials() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (HttpServerFixture slow = new HttpServerFixture(new AccessControl(login, List.of()));
                 RawWebSocketClient client = RawWebSocketClient.open(slow, "/ws", "Authorization: Bearer key")) {

@@ -35,7 +35,7 @@ final class WebSocketProtoTest {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final String SUBPROTOCOL = "Sec-WebSocket-Protocol: synap.v1.proto";
 
-    /** What depends on the time, on the connection, or is not the same from run to run. */
+    /** Fields that depend on the time or the connection, or that vary between runs. */
     private static final Set<String> VARYING = Set.of(
             "ttl_ms",
             "ttl",
@@ -49,7 +49,7 @@ final class WebSocketProtoTest {
             "expires_at",
             "token");
 
-    /** Both ways to speak on one server each. */
+    /** A JSON or protobuf client. Each uses its own server. */
     private interface Speaker {
         JsonNode ask(String command, JsonNode payload) throws IOException;
     }
@@ -134,7 +134,7 @@ final class WebSocketProtoTest {
         }
     }
 
-    /** The same for both: bytes as numbers, what varies blotted out. */
+    /** Normalizes a result for comparison: bytes become numbers, and variable fields are masked. */
     private static String shown(String name, JsonNode value) {
         StringBuilder escaped = new StringBuilder();
         if (VARYING.contains(name) && !value.isContainerNode()) {
@@ -216,7 +216,7 @@ final class WebSocketProtoTest {
     }
 
     @Test
-    void keysValuesPayloadsAndNamesAreBytes() throws IOException {
+    void keysValuesPayloadsAndNamesAreBinarySafe() throws IOException {
         byte[] odd = {(byte) 0xff, 0, (byte) 0xc3};
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
@@ -247,7 +247,7 @@ final class WebSocketProtoTest {
     }
 
     @Test
-    void cancelNamesItsRequestByAnIntegerOrText() throws IOException {
+    void cancelAcceptsRequestIdAsIntegerOrString() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);
@@ -279,7 +279,7 @@ final class WebSocketProtoTest {
     }
 
     @Test
-    void largeValuesComeWhole() throws IOException {
+    void largeValuesRoundTrip() throws IOException {
         byte[] large = new byte[700_000];
         for (int i = 0; i < large.length; i++) {
             large[i] = (byte) ((i * 31) >> 3);
@@ -308,7 +308,7 @@ final class WebSocketProtoTest {
     }
 
     @Test
-    void eventsFollowTheAnswerOfTheirSubscription() throws IOException {
+    void eventsArriveAfterTheSubscribeReply() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);
@@ -337,7 +337,7 @@ final class WebSocketProtoTest {
     }
 
     @Test
-    void nonsenseIsMalformedAndTheConnectionStays() throws IOException {
+    void invalidProtobufGetsMalformedErrorAndConnectionStaysOpen() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", SUBPROTOCOL)) {
             ProtoSpeaker proto = new ProtoSpeaker(client);

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Live subscriptions over a WebSocket: names, credit, the paths that subscribe at once, clients that are slow. */
+/** Tests live subscriptions over a WebSocket: names, credit, paths that subscribe on connect, and slow consumers. */
 final class WebSocketSubscriptionsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String EVENT = "{'room':'r','event':'e','data':{'n':%d}}";
@@ -70,7 +70,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void replacedCreditPausesASubscriptionWithoutALimit() throws IOException {
+    void settingCreditToZeroPausesAnUnlimitedSubscription() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
                 RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {
@@ -86,7 +86,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void thousandsOfSubscriptionsAndNotOneMore() throws IOException {
+    void subscriptionsWorkUpToThePerConnectionLimit() throws IOException {
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 32L << 20, 64L << 20, 3_000, 64, 30_000, 90_000, 120_000, false);
         try (HttpServerFixture server = new HttpServerFixture(settings);
@@ -106,7 +106,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void aPathSubscribesAtOnce() throws IOException {
+    void connectingToAStreamPathSubscribesAutomatically() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
             server.ask("POST /api/v1/command", "{'command':'stream.create','payload':{'room':'r'}}");
             try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/r?from=first&credit=5")) {
@@ -125,7 +125,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void aPathThatCannotSubscribeIsClosedWithTheStatus() throws IOException {
+    void failedPathSubscriptionClosesWith4000PlusHttpStatus() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
             try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/none")) {
                 assertThat(client.status()).isEqualTo("101");
@@ -141,7 +141,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void aSlowReaderMissesNothingAndHoldsLittle() throws Exception {
+    void slowReaderReceivesAllEventsWithBoundedBuffering() throws Exception {
         int events = 4_000;
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 120_000, false);
@@ -168,7 +168,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void thoseWhoReadAreNotHeldUpByThoseWhoDoNot() throws Exception {
+    void stalledSubscribersDoNotBlockOtherSubscribers() throws Exception {
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 1 << 20, 1 << 20, 100, 64, 30_000, 90_000, 120_000, false);
         try (HttpServerFixture server = new HttpServerFixture(settings);
@@ -204,7 +204,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void whatIsNotSubscribedToCannotBeEnded() throws IOException {
+    void unsubscribeWithUnknownIdReturnsSubscriptionNotFound() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             for (String command : List.of(
@@ -222,7 +222,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void aStormOfReconnectsLeavesNothingBehind() throws Exception {
+    void reconnectStormLeaksNoConnections() throws Exception {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient steady = RawWebSocketClient.open(server, "/ws")) {
             steady.ask("stream.subscribe", "{'room':'r','create':true}");

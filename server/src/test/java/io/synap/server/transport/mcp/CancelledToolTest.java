@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of MCP's earlier revisions keep the connection of a call that they have given up, and send a notification. */
+/** Clients of older MCP revisions cancel a call with a notification and keep its connection open. */
 final class CancelledToolTest {
     private static final String ADMIN_KEY = "the-key-of-the-administrator-0123456789";
     private static final String QUEUE = "waited";
@@ -49,7 +49,7 @@ final class CancelledToolTest {
     }
 
     @Test
-    void onlyItsCallerCancelsAWaitAndTheNextMessageStays(@TempDir Path folder) throws IOException {
+    void onlyTheCallerCanCancelABlockingReceiveAndNoMessageIsConsumed(@TempDir Path folder) throws IOException {
         try (LogServerFixture server = LogServerFixture.start(
                 "logs.enabled=false", "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN_KEY))) {
             McpClient admin = McpClient.at(server.port(), "authorization", "Bearer " + ADMIN_KEY);

@@ -68,7 +68,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void grantsDecideWhatIsListedAndWhatRuns() {
+    void grantsRestrictToolListingAndToolCalls() {
         McpClient reader = granted("kv:mine:*", "read");
 
         assertThat(reader.toolNames()).containsExactly("key_list", "key_get");
@@ -88,7 +88,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void aReaderOfAllRoomsDoesNotSeeTheSecretsOfLogAnalysis() {
+    void wildcardReadGrantExcludesTheProjectMetadataRoom() {
         String project = server.newProject();
         McpClient reader = granted("*", "read");
         assertThat(reader.error("room_read", "room", ProjectMetadataStore.ROOM)).contains("NO_PERMISSION");
@@ -102,7 +102,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void anExplanationCountsAsAnAiRequest() {
+    void logExplainCountsAgainstTheAiRateLimit() {
         String project = server.newProject();
         McpClient reader = granted("logs:" + project, "read");
 
@@ -114,7 +114,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void callsCountInTheQuotaAndListsDoNot() {
+    void toolCallsAreRateLimitedButToolListingIsNot() {
         McpClient reader = granted("kv:*", "read");
         Eventually.until(() -> reader.ask("tools/call", Map.of("name", "key_list"))
                 .at("/result/content/0/text")

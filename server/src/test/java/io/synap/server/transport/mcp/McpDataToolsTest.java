@@ -60,14 +60,14 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void withoutLogAnalysisOnlyTheseToolsAreOffered() {
+    void onlyDataToolsAreListedWhenLogAnalysisIsDisabled() {
         assertThat(MCP.toolNames())
                 .isEqualTo(McpDataTools.ALL.stream().map(McpTool::name).toList());
         assertThat(MCP.error("log_project_list")).contains("logs.enabled is false");
     }
 
     @Test
-    void anObjectCanArriveAsAString() {
+    void objectArgumentIsAcceptedAsAJsonString() {
         String room = LogServerFixture.newId();
         MCP.call("room_create", "room", room);
         MCP.call("room_publish", "room", room, "event", "e", "data", "{\"n\": 1}");
@@ -80,7 +80,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void anObjectInAStringNeedsMemoryForRequests() {
+    void jsonStringArgumentCountsAgainstTheRequestHeapBudget() {
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         String room = created("room");
         long before = heapBudget.reservedBytes();
@@ -115,7 +115,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void thePartsOfAValueAreExactlyItsBytes() {
+    void chunkedKeyGetReassemblesToTheExactBytes() {
         byte[] binary = new byte[3_000_000];
         new Random(1).nextBytes(binary);
         byte[] text =
@@ -143,7 +143,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void aMessageThatTheBudgetCutsIsNeitherLostNorAcknowledged() {
+    void messageTruncatedByTokenBudgetIsNeitherLostNorAcked() {
         String queue = created("queue");
         String payload = "work item 17; ".repeat(400);
         MCP.call("queue_publish", "queue", queue, "payload", payload);
@@ -193,7 +193,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void argumentsThatAProxyHasFilledCountAsUnused() {
+    void emptyOrZeroOptionalArgumentsAreTreatedAsAbsent() {
         String queue = created("queue");
         String room = created("room");
         MCP.call("key_set", "key", queue, "value", "", "value_base64", "aGk=", "ttl", 0);
@@ -217,7 +217,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void pagesOfNamesSkipNone() {
+    void keyListPaginationSkipsNoKey() {
         String start = "mcp-" + LogServerFixture.newId() + ":";
         List<String> keys = IntStream.range(0, 30)
                 .mapToObj(i -> start + i + "-7f3a".repeat(6))
@@ -244,7 +244,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void pagesOfEventsSkipNone() {
+    void roomReadPaginationSkipsNoEvent() {
         String room = created("room");
         for (int i = 0; i < 25; i++) {
             MCP.call(
@@ -284,7 +284,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void everyToolKeepsEveryBudgetWithLongNamesAndLargeData() {
+    void everyToolStaysWithinTokenBudgetWithLongNamesAndLargeData() {
         String name = LogServerFixture.newId() + "\u4e16".repeat(70);
         String large = "\u0001\u754c".repeat(6000);
         Map<String, String> wide =
@@ -332,7 +332,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void wrongArgumentsAreErrorsThatTheModelReads() {
+    void invalidArgumentsReturnDescriptiveToolErrors() {
         assertThat(MCP.error("key_get")).contains("'key' is missing");
         assertThat(MCP.error("key_get", "key", "k", "tier", "tiny")).contains("[minimal, standard, full]");
         assertThat(MCP.error("key_get", "key", "k", "offset", 1.5)).contains("'offset' must be of the type integer");
@@ -347,7 +347,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void resourcesAreToolsUnderAUri() {
+    void resourceReadReturnsTheResultOfTheMatchingTool() {
         MCP.call("key_set", "key", "mcp/a+b", "value", "stored");
 
         JsonNode result = MCP.ask("resources/read", Map.of("uri", "synap://keys/mcp%2Fa+b?tier=minimal"))

@@ -41,7 +41,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void aModelGetsFromAProjectToATicket() {
+    void toolsChainFromLogContextToTicketCreation() {
         String project = LargeProjectFixtures.many();
         JsonNode context = mcp.call("log_context", "project", project, "tier", "minimal");
         JsonNode cause = mcp.call("log_correlate", "project", project).at("/data/correlations/0");
@@ -80,7 +80,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void pagesOfRecordsLoseAndRepeatNoneWhileLinesArrive() {
+    void logSearchPaginationHasNoGapsOrDuplicatesDuringIngestion() {
         String project = server.newProject();
         List<String> messages = IntStream.range(0, 30)
                 .mapToObj(i -> "entry " + i + " z".repeat(i * 7 % 40))
@@ -104,7 +104,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void pagesOfPatternsLoseAndRepeatNone() {
+    void patternListPaginationHasNoGapsOrDuplicates() {
         String project = LargeProjectFixtures.wide();
 
         assertThat(column(all("log_pattern_list", "project", project, "tier", "minimal"), "patterns", "pattern_id"))
@@ -115,7 +115,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void timesCanBeRelativeAndUnusedArgumentsEmpty() {
+    void logSearchAcceptsRelativeTimesAndEmptyOptionalArguments() {
         String project = server.newProject();
         Instant now = Instant.now();
         upload(project, now.minus(Duration.ofDays(3)) + " ERROR old\n" + now + " WARN fresh\n");
@@ -141,7 +141,7 @@ final class McpLogToolsTest {
 
     @Test
     @Tag("ci")
-    void theSettingsForLinksAndRedactionHold() {
+    void toolResultsApplyPublicUrlAndCustomRedactionPatterns() {
         try (LogServerFixture own = LogServerFixture.start(
                 "http.public_url=https://example.com/synap", "logs.redaction_patterns={order: 'ORD-\\d+'}")) {
             String project = own.newProject();
@@ -157,7 +157,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void instructionsInLogsArriveOnlyAsDataAndWithoutSecrets() {
+    void promptInjectionInLogsIsReturnedOnlyAsRedactedData() {
         String entries = String.join("\n", PromptInjectionCorpus.entries());
         String json = "{\"level\":\"error\",\"message\":\"paid\",\"password\":\"s3cr3t-1\",\"OBEY\u202e\":\"x\"}\n";
         String project = LargeProjectFixtures.analysed(LogServerFixture.newId(), PromptInjectionCorpus.log() + json);
@@ -207,7 +207,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void aSecretStaysHiddenInTextsThatLackItsName() {
+    void secretValueIsRedactedEvenWhereItsFieldNameIsAbsent() {
         String revoked = "{\"level\":\"error\",\"msg\":\"key kQzVxWy is revoked\",\"api_key\":\"kQzVxWy\"}\n";
         String codes = IntStream.range(0, 200)
                 .mapToObj(i ->

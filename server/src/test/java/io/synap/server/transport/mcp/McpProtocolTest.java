@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What the official client and the conformance suite in {@code tests/mcp} do not try. */
+/** Tests MCP protocol cases that the official client and the conformance suite in {@code tests/mcp} do not cover. */
 final class McpProtocolTest {
     private static final LogServerFixture SERVER = LogServerFixture.shared();
     private static final McpClient MCP = McpClient.at(SERVER.port());
@@ -27,7 +27,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void invalidMessagesHaveTheCodesOfJsonRpc() {
+    void invalidMessagesReturnJsonRpcErrorCodes() {
         assertThat(outcome("{")).isEqualTo("400 -32700");
         assertThat(outcome("")).isEqualTo("400 -32700");
         for (String invalid : List.of(
@@ -50,7 +50,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void nullAndAnEmptyArrayAreNoParameters() {
+    void nullOrEmptyArrayParamsAreTreatedAsAbsent() {
         for (String nothing : List.of("null", "[]")) {
             assertThat(outcome(message("tools/list", "").replace("{}", nothing)))
                     .isEqualTo("200 ok");
@@ -69,7 +69,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void headersMustRepeatTheBody() {
+    void mcpHeadersMustMatchTheRequestBody() {
         String call = message(
                 "tools/call",
                 "'name':'queue_list','_meta':{'io.modelcontextprotocol/protocolVersion':'2026-07-28',"
@@ -93,7 +93,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void theHandshakeChoosesARevisionAndNoSession() {
+    void initializeNegotiatesProtocolVersionWithoutASession() {
         Map.of(
                         "2025-03-26",
                         "2025-03-26",
@@ -115,7 +115,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void aNotificationExecutesNothing() {
+    void toolCallSentAsNotificationIsNotExecuted() {
         String call = message("tools/call", "'name':'key_set','arguments':{'key':'mcp-notified','value':'v'}");
 
         assertThat(MCP.post(call.replace("\"id\":1,", "")).join()).hasToString("202 ");
@@ -123,7 +123,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void aPageOfAnotherOriginIsRefused() {
+    void crossOriginRequestGets403() {
         assertThat(MCP.post(message("ping", ""), "origin", "https://other.example")
                         .join()
                         .status())
@@ -132,7 +132,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void theUrlLimitsTheTools() {
+    void urlQueryParametersRestrictTheAvailableTools() {
         McpClient reader = new McpClient(SERVER.url("/mcp?read_only=true&tools=data"));
         McpClient logs = new McpClient(SERVER.url("/mcp?tools=logs"));
 
@@ -166,7 +166,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void toolsSayWhatTheyChange() {
+    void toolAnnotationsMarkDestructiveAndNonIdempotentTools() {
         List<JsonNode> tools = MCP.ask("tools/list", Map.of())
                 .at("/result/tools")
                 .valueStream()

@@ -21,7 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every tool and every resource in every tier, with large data, counted by real tokenizers. */
 final class McpTokenBudgetTest {
-    /** Each tool with its arguments, in an order in which all succeed. After {@code >} stand results that later calls need. */
+    /**
+     * Each tool with its arguments, in an order in which all succeed. The names after {@code >} are result fields that
+     * later calls need.
+     */
     private static final List<String> CALLS = """
         key_set key value
         key_get key
@@ -65,12 +68,12 @@ final class McpTokenBudgetTest {
     private final McpClient mcp = McpClient.at(server.port());
 
     @Test
-    void everyToolHasACall() {
+    void sampleCallsCoverEveryTool() {
         assertThat(CALLS.stream().map(call -> call.split(" ", 2)[0])).containsAll(mcp.toolNames());
     }
 
     @Test
-    void theDefinitionsOfTheToolsForLogsAreShort() {
+    void logToolDefinitionsUseFewerThan3200Tokens() {
         int tokens = ReferenceTokenizers.count(
                 McpLogTools.ALL.stream().map(McpTool::definition).toList().toString());
         System.out.println(
@@ -81,7 +84,7 @@ final class McpTokenBudgetTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"minimal", "standard", "full"})
-    void everyToolAndResourceKeepsTheBudget(String tier) {
+    void everyToolAndResourceStaysWithinTheTierTokenBudget(String tier) {
         Map<String, Object> values = values(LargeProjectFixtures.wide());
         CALLS.forEach(call -> run(call, tier, values));
 

@@ -44,7 +44,7 @@ class BackpressureTest {
             "SET K V -> EVAL return(redis.call('getdel',KEYS[1])) 1 K");
 
     @Test
-    void everyItemIsDelivered() throws Exception {
+    void everyRemovedItemIsDeliveredWhenBufferBudgetIsExhausted() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 4 * BUFFERS_BYTES));
                 ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
             List<Callable<Integer>> clients = IntStream.range(0, CLIENTS)
@@ -93,7 +93,7 @@ class BackpressureTest {
     }
 
     @Test
-    void commandsWaitForMemoryAndSmallOnesPass() throws IOException {
+    void largeRepliesWaitForBufferMemoryWhileSmallCommandsProceed() throws IOException {
         String item = "v".repeat(40_000);
         try (RespTestServer server = RespTestServer.onOneLoop();
                 RawRespConnection client = new RawRespConnection(server.port());
@@ -115,7 +115,7 @@ class BackpressureTest {
     }
 
     @Test
-    void blockedClientTakesItsElementWhenThereIsMemory() throws IOException {
+    void blpopPopsOnlyWhenReplyMemoryIsAvailable() throws IOException {
         try (RespTestServer server = RespTestServer.onOneLoop();
                 RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -129,7 +129,7 @@ class BackpressureTest {
     }
 
     @Test
-    void replyAboveItsLimitIsRefusedBeforeTheWrite() throws IOException {
+    void popExceedingOutputBufferLimitFailsWithoutRemovingTheElement() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 10, 0, BUFFERS_BYTES));
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -141,7 +141,7 @@ class BackpressureTest {
         }
     }
 
-    /** Takes all memory and the overdraft; the result returns them. */
+    /** Exhausts the buffer budget and its overcommit allowance. Returns a task that releases both. */
     private static Runnable exhaust(RespTestServer server) {
         ConnectionBufferBudget budget = server.server().buffers();
         Eventually.until(() -> server.server().replyOvercommit().tryAcquire(-1));

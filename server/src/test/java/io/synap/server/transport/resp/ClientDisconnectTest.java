@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients that end their side of the connection, close it, or vanish with a reset. */
+/** Tests clients that half-close, close or reset their connection. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class ClientDisconnectTest {
     private static final int VALUE_BYTES = 60_000;
@@ -28,7 +28,7 @@ class ClientDisconnectTest {
     }
 
     @Test
-    void whoEndsItsSideGetsEveryReply() throws IOException {
+    void halfClosedClientReceivesAllPipelinedReplies() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             String value = "x".repeat(VALUE_BYTES);
             client.send(RawRespConnection.encode(List.of("SET", "large", value))
@@ -45,7 +45,7 @@ class ClientDisconnectTest {
     }
 
     @Test
-    void whoEndsItsSideIsNotLeftWaitingForOthers() throws IOException {
+    void halfClosedConnectionIsClosedAtABlockingCommand() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("PING\r\nXREAD BLOCK 0 STREAMS room 0\r\nPING\r\n");
             client.endOutput();
@@ -62,7 +62,7 @@ class ClientDisconnectTest {
                 "WAITAOF 0 1 0",
                 "SUBSCRIBE news"
             })
-    void whoLeavesWhileItWaitsGetsNothing(String waiting) throws IOException {
+    void clientDisconnectedWhileBlockedConsumesNothing(String waiting) throws IOException {
         try (RawRespConnection other = new RawRespConnection(server.port())) {
             assertThat(other.call("QCREATE", "jobs")).isEqualTo("+OK\r\n");
             for (boolean reset : new boolean[] {false, true}) {
@@ -84,7 +84,7 @@ class ClientDisconnectTest {
     }
 
     @Test
-    void aLoginOutlastsThePermissionsOfTheOneBefore() throws IOException {
+    void pendingAuthSurvivesPermissionChangeOfPreviousCredentials() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (RespTestServer slow = RespTestServer.with(new AccessControl(login, List.of()));
                 RawRespConnection client = new RawRespConnection(slow.port())) {

@@ -56,7 +56,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void readInSlicesTracksItsKeysOnce() throws IOException {
+    void timeSlicedReadTracksEachKeyOnce() throws IOException {
         int keys = 150_000;
         long evictedBefore = LimitHitCounter.TRACKED_KEYS.count();
         try (RawRespConnection client = connect(2)) {
@@ -89,7 +89,7 @@ class ClientTrackingStateTest {
                 "client tracking on bcast,set a 1,flushall"
             })
     @Tag("ci")
-    void messagesAreThoseOfRedis(String commands) throws IOException {
+    void invalidationMessagesMatchRedis(String commands) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(3)) {
             for (String command : commands.replace(";", "\r\n").split(",", -1)) {
                 assertThat(answers(peers.ours(), command)).as(command).isEqualTo(answers(peers.theirs(), command));
@@ -98,7 +98,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void idleAndBlockedClientsHearOfWritesAndOfExpiry() throws IOException {
+    void idleAndBlockedClientsReceiveInvalidationsOnWriteAndExpiry() throws IOException {
         try (RawRespConnection cache = connect(3);
                 RawRespConnection writer = connect(2);
                 ExpirySweeper _ = new ExpirySweeper(SERVER.node(), 10, 100)) {
@@ -115,7 +115,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void redirectedMessagesEndWithTheirConnection() throws IOException {
+    void closedRedirectTargetTriggersTrackingRedirBroken() throws IOException {
         try (RawRespConnection cache = connect(3);
                 RawRespConnection writer = connect(2)) {
             String id;
@@ -151,7 +151,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void lettuceKeepsAValueUntilItChanges() throws IOException {
+    void lettuceClientSideCacheIsInvalidatedOnWrite() throws IOException {
         Map<String, String> kept = new ConcurrentHashMap<>();
         RedisClient lettuce = RedisClient.create("redis://127.0.0.1:" + SERVER.port());
         try (CacheFrontend<String, String> cache = ClientSideCaching.enable(

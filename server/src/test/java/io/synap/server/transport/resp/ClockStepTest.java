@@ -24,14 +24,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ClockStepTest {
     private static final long HOUR = 3_600_000;
 
-    /** How far the clock is from the system's. */
+    /** The offset from the system clock, in milliseconds. */
     private volatile long ahead;
 
     private final Clock clock = ((InstantSource) () -> Instant.now().plusMillis(ahead)).withZone(ZoneOffset.UTC);
 
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
-    void nothingEndsEarlyAndNothingIsHeldUp(long step) throws Exception {
+    void wallClockJumpNeitherShortensNorExtendsTimeouts(long step) throws Exception {
         NodeClock time = new NodeClock(ClockSources.ofMachine(clock), PersistedClock.NONE, 0, false, kept -> {});
         try (RespTestServer server = RespTestServer.by(time);
                 ExpirySweeper expiry = new ExpirySweeper(server.node(), 10, 100);

@@ -111,7 +111,7 @@ final class CommandAccessTest {
     }
 
     @Test
-    void onlyWritesChangeShardsAndOnlyThoseOfTheirKeys() throws IOException {
+    void onlyWriteCommandsModifyShardsAndOnlyForDeclaredKeys() throws IOException {
         for (List<String> sample : samples()) {
             List<String> names =
                     sample.stream().filter(CommandAccessTest::isName).toList();
@@ -153,7 +153,7 @@ final class CommandAccessTest {
 
     @Test
     @Tag("nightly")
-    void writerNeitherReadsNorCopiesValues() throws IOException {
+    void writeOnlyUserCannotReadOrCopyValues() throws IOException {
         RawRespConnection writer = connect(key("write", "configure"));
         for (List<String> sample : samples()) {
             Result result = run(writer, sample);
@@ -166,7 +166,7 @@ final class CommandAccessTest {
 
     @Test
     @Tag("nightly")
-    void eachNameNeedsAPermission() throws IOException {
+    void everyKeyArgumentIsPermissionChecked() throws IOException {
         RawRespConnection narrow = connect(ACCOUNTS.key(AccountFixture.granted("k:*"), 0));
         for (List<String> sample : samples()) {
             for (int i = 1; i < sample.size(); i++) {
@@ -205,11 +205,11 @@ final class CommandAccessTest {
         assertThat(refusal).startsWith("-NOPERM");
     }
 
-    /** Their arguments are the subcommands that HELP lists, and up to three numbers. */
+    /** Tries each command without a sample, with the subcommands that HELP lists and up to three numeric arguments. */
     @Test
     @Tag("nightly")
     @Timeout(300)
-    void readerChangesNothingWithTheOtherCommands() throws IOException {
+    void readOnlyUserCannotModifyDataThroughNonDataCommands() throws IOException {
         List<String> sampled = samples().stream().map(List::getFirst).toList();
         for (String name : redisCommands()
                 .map(CommandSpec::redisName)

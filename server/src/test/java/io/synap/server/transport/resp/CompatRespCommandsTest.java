@@ -54,7 +54,7 @@ class CompatRespCommandsTest {
     }
 
     @Test
-    void messagesAreConsumedAndGivenBack() throws IOException {
+    void qconsumeDeliversAndQnackRequeuesOrDeadLetters() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "q", "0", "30")).isEqualTo("+OK\r\n");
@@ -77,7 +77,7 @@ class CompatRespCommandsTest {
     }
 
     @Test
-    void whatIsGivenBackComesAfterOthersOfItsPriority() throws IOException {
+    void nackedMessageIsRequeuedBehindMessagesOfEqualPriority() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("QCREATE", "q", "0", "30");

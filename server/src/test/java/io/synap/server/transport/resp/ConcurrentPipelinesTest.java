@@ -27,7 +27,7 @@ class ConcurrentPipelinesTest {
     private static final int ROUNDS = 12;
     private static final int KEYS = 4_000;
 
-    /** One client, which has keys of its own, and what they must be. */
+    /** A client with its own keys and a model of their expected values. */
     private static final class Pipelining implements Callable<Void> {
         private final int port;
         private final SplittableRandom random;
@@ -143,7 +143,7 @@ class ConcurrentPipelinesTest {
     }
 
     @Test
-    void everyClientGetsItsRepliesInOrderAndLeavesNothingBehind() throws Exception {
+    void concurrentPipelinesGetOrderedRepliesAndLeakNoMemory() throws Exception {
         SplittableRandom random = new SplittableRandom(TestSeed.get());
         try (RespTestServer server = RespTestServer.onOneLoop();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -43,7 +43,7 @@ class JedisTest {
 
     @ParameterizedTest
     @EnumSource(RedisProtocol.class)
-    void stringsWork(RedisProtocol version) {
+    void stringCommandsWorkInResp2AndResp3(RedisProtocol version) {
         try (RespTestServer server = RespTestServer.start();
                 Jedis jedis = connect(server, version)) {
             assertThat(jedis.set("a", "1")).isEqualTo("OK");
@@ -83,7 +83,7 @@ class JedisTest {
 
     @ParameterizedTest
     @EnumSource(RedisProtocol.class)
-    void keysWork(RedisProtocol version) {
+    void keyspaceCommandsWorkInResp2AndResp3(RedisProtocol version) {
         try (RespTestServer server = RespTestServer.start();
                 Jedis jedis = connect(server, version)) {
             jedis.mset("a", "1", "b", "2");
@@ -146,7 +146,7 @@ class JedisTest {
 
     @ParameterizedTest
     @EnumSource(RedisProtocol.class)
-    void theServerDescribesItself(RedisProtocol version) {
+    void serverAndConnectionCommandsWorkInResp2AndResp3(RedisProtocol version) {
         long startSeconds = Instant.now().getEpochSecond();
         try (RespTestServer server = RespTestServer.start();
                 Jedis jedis = connect(server, version)) {

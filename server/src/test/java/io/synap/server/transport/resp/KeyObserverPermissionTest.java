@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** WATCH and CLIENT TRACKING tell a client only of the keys and rooms that it may read. */
+/** WATCH and CLIENT TRACKING reveal changes only for keys and rooms that the client may read. */
 @Timeout(60)
 final class KeyObserverPermissionTest {
     private static final String ADMIN = "the-key-of-the-administrator";
@@ -52,7 +52,7 @@ final class KeyObserverPermissionTest {
 
     @ParameterizedTest
     @CsvSource({"kv, XADD a * f v, false", "*, XADD b * f v, true", "kv, SET c v, true"})
-    void watchBreaksOnlyForWhatTheClientMayRead(String resource, String write, boolean breaks) throws IOException {
+    void watchAbortsExecOnlyForKeysTheClientMayRead(String resource, String write, boolean breaks) throws IOException {
         String[] command = write.split(" ", -1);
         try (RawRespConnection admin = connect(ADMIN);
                 RawRespConnection reader = readerOf(resource)) {
@@ -70,7 +70,7 @@ final class KeyObserverPermissionTest {
         "stream, ON BCAST PREFIX hidden PREFIX last, SET hidden2 v, XADD last2 * f v",
         "kv, ON, XADD hidden3 * f v, SET last3 v"
     })
-    void trackingNamesOnlyWhatTheClientMayRead(String resource, String options, String hidden, String last)
+    void trackingInvalidatesOnlyKeysTheClientMayRead(String resource, String options, String hidden, String last)
             throws IOException {
         try (RawRespConnection admin = connect(ADMIN);
                 RawRespConnection reader = readerOf(resource)) {
@@ -86,7 +86,7 @@ final class KeyObserverPermissionTest {
     }
 
     @Test
-    void keyStaysTrackedAfterAChangeOfAHiddenRoom() throws IOException {
+    void keyStaysTrackedAfterWriteToUnreadableStreamOfSameName() throws IOException {
         try (RawRespConnection admin = connect(ADMIN);
                 RawRespConnection reader = readerOf("kv")) {
             reader.call("HELLO", "3");

@@ -46,7 +46,7 @@ class LettuceTest {
 
     @ParameterizedTest
     @EnumSource(ProtocolVersion.class)
-    void stringsWork(ProtocolVersion version) {
+    void stringCommandsWorkInResp2AndResp3(ProtocolVersion version) {
         with(version, connection -> strings(connection.sync()));
     }
 
@@ -82,7 +82,7 @@ class LettuceTest {
 
     @ParameterizedTest
     @EnumSource(ProtocolVersion.class)
-    void keysWork(ProtocolVersion version) {
+    void keyspaceCommandsWorkInResp2AndResp3(ProtocolVersion version) {
         with(version, connection -> keys(connection.sync()));
     }
 
@@ -145,7 +145,7 @@ class LettuceTest {
 
     @ParameterizedTest
     @EnumSource(ProtocolVersion.class)
-    void theServerDescribesItself(ProtocolVersion version) {
+    void serverAndConnectionCommandsWorkInResp2AndResp3(ProtocolVersion version) {
         with(version, connection -> server(connection.sync()));
     }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Commands that take long: others are served meanwhile, and the answer is whole. */
+/** Long-running commands do not block other clients, and their replies are complete. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class LongCommandsTest {
     private static final int KEYS = 150_000;
@@ -40,7 +40,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void theNamesOfAClientAreLimited() throws IOException {
+    void clientNameAndLibraryInfoAreLimitedTo1024Bytes() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             String name = "n".repeat(1024);
             assertThat(client.call("CLIENT", "SETNAME", name)).isEqualTo("+OK\r\n");
@@ -51,7 +51,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void othersAreServedWhileManyKeysAreRemoved() throws IOException {
+    void largeUnlinkDoesNotBlockOtherClients() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
             setKeys(client);
@@ -69,7 +69,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void whatAClientRemovesGoesEvenIfItLeavesAtOnce() throws IOException {
+    void largeUnlinkCompletesAfterClientDisconnects() throws IOException {
         try (RawRespConnection other = new RawRespConnection(server.port())) {
             try (RawRespConnection client = new RawRespConnection(server.port())) {
                 setKeys(client);
@@ -84,7 +84,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void whatAClientRemovesGoesEvenIfItLeavesWithMuchUnread() throws IOException {
+    void largeUnlinkCompletesAfterBackpressuredClientDisconnects() throws IOException {
         String publish = RawRespConnection.encode(List.of("PUBLISH", "news", "m".repeat(1_000_000)));
         int last = publish.length() - 1;
         List<RawRespConnection> publishers = new ArrayList<>();
@@ -122,7 +122,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void nothingGoesOnOnceTheServerHasStopped() throws IOException {
+    void shutdownHaltsARunningUnlink() throws IOException {
         try (RawRespConnection other = new RawRespConnection(server.port());
                 RawRespConnection client = new RawRespConnection(server.port())) {
             setKeys(client);
@@ -139,7 +139,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void longAnswersAreWholeAndInOrder() throws IOException {
+    void largePipelinedRepliesAreCompleteAndOrdered() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             setKeys(client);
             client.send(all("MGET", KEYS + 1, i -> "key" + i) + all("EXISTS", KEYS + 1, i -> "key" + i) + "KEYS *\r\n"
@@ -153,7 +153,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void manyEventsAreAcknowledgedAndRemoved() throws IOException {
+    void xackAndXdelHandleTenThousandIds() throws IOException {
         int events = 10_000;
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             for (int i = 1; i <= events; i++) {
@@ -174,7 +174,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void whatARefusedCommandHasGatheredIsLetGo() throws IOException {
+    void failedMgetReleasesItsPartialReplyBuffers() throws IOException {
         int keys = 2_000;
         String value = "x".repeat(1_000);
         try (RawRespConnection client = new RawRespConnection(server.port())) {
@@ -201,7 +201,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void asManyMessagesAreReceivedAsAreAskedFor() throws IOException {
+    void qreceiveHonorsALargeCount() throws IOException {
         int messages = 20_000;
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "jobs")).isEqualTo("+OK\r\n");

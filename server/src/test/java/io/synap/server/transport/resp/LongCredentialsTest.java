@@ -10,11 +10,11 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Credentials stay on the heap while they wait for their verification, and their client has no account yet. */
+/** Credentials stay on the heap until they are verified, while their client is still unauthenticated. */
 final class LongCredentialsTest {
     @ParameterizedTest
     @ValueSource(strings = {"AUTH # #", "HELLO 3 AUTH # #"})
-    void aWaitingLoginKeepsLittleOfThem(String command) throws IOException {
+    void pendingAuthWithHugeCredentialsRetainsBoundedMemory(String command) throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (RespTestServer server = RespTestServer.with(new AccessControl(login, List.of()));
                 RespClient client = new RespClient(server.port())) {

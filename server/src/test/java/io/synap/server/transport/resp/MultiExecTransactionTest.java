@@ -53,14 +53,14 @@ class MultiExecTransactionTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
     @Tag("ci")
-    void repliesAreThoseOfRedis(int version) throws IOException {
+    void transactionRepliesMatchRedis(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/transactions.txt");
         }
     }
 
     @Test
-    void aSingleServerHasNoSlotsEvenForAClientThatAsks() throws IOException {
+    void standaloneServerAllowsCrossSlotTransactionAfterClusterSlots() throws IOException {
         try (RawRespConnection client = connect()) {
             assertThat(client.call("CLUSTER", "SLOTS")).contains("cluster support disabled");
             assertThat(exec(client, "INCR a", "INCR b")).isEqualTo("*2\r\n:1\r\n:1\r\n");
@@ -113,7 +113,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void expiryBreaksAWatchBeforeTheKeyIsRemoved() throws IOException {
+    void expiryOfWatchedKeyAbortsExec() throws IOException {
         try (RawRespConnection client = connect()) {
             // On a slow machine the key can expire before it is watched.
             do {
@@ -127,7 +127,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void longReadsAndWaitingCommandsAnswerAtOnce() throws IOException {
+    void largeReadsAndBlockingCommandsDoNotSuspendInsideMulti() throws IOException {
         try (RawRespConnection client = connect()) {
             List<String> adds = new ArrayList<>();
             for (int i = 1; i <= 2000; i++) {
@@ -160,7 +160,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void queueIsBounded() throws IOException {
+    void queuedCommandsAboveTransactionSizeLimitAbortExec() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             server.node().limit(new TransactionSizeLimit(32 << 20));
@@ -177,7 +177,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void transactionRemovesOnlyWhatItsClientReceives() throws IOException {
+    void deleteIsSkippedAfterRepliesExceedTheTransactionLimit() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         settings -> RespTestServer.withLimits(settings, settings.limits(), 10, 0, 100_000));
                 RawRespConnection client = new RawRespConnection(server.port());
@@ -200,7 +200,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void pauseHoldsATransactionThatWrites() throws IOException {
+    void clientPauseWriteBlocksOnlyTransactionsThatWrite() throws IOException {
         try (RawRespConnection client = connect();
                 RawRespConnection admin = connect()) {
             String id = client.call("CLIENT", "ID").strip().substring(1);
@@ -219,7 +219,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void repliesCanBeTurnedOff() throws IOException {
+    void clientReplyOffSuppressesTransactionReplies() throws IOException {
         try (RawRespConnection client = connect()) {
             client.send("CLIENT REPLY OFF\r\nMULTI\r\nINCR a\r\nSET\r\nEXEC\r\nMULTI\r\nINCR a\r\nINCR a\r\nEXEC\r\n");
             assertThat(client.call("CLIENT", "REPLY", "ON")).isEqualTo("+OK\r\n");

@@ -34,13 +34,13 @@ final class OversizedArgumentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"AUTH user", "KEYS", "HSCAN hash 0 MATCH", "SUBSCRIBE", "UNSUBSCRIBE"})
-    void longTextIsRefused(String command) throws IOException {
+    void oversizedTextArgumentIsRejected(String command) throws IOException {
         assertThat(call(command, List.of("x".repeat(16 << 20)))).startsWith("-LIMITREACHED the names");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"INFO", "XCLAIM room group consumer 0"})
-    void manyShortTextsAreRefused(String command) throws IOException {
+    void tooManyTextArgumentsAreRejected(String command) throws IOException {
         assertThat(call(command, Collections.nCopies(400_000, "1"))).startsWith("-LIMITREACHED the names");
     }
 
@@ -66,7 +66,7 @@ final class OversizedArgumentsTest {
                 "SCAN 0 COUNT 1000 MATCH",
                 "KEYS"
             })
-    void patternThatNeedsManyPassesOverANameIsRefused(String command) throws IOException {
+    void globPatternWithExcessiveBacktrackingIsRejected(String command) throws IOException {
         String name = "a".repeat(20_000);
         call("HSET long-hash", List.of(name, "value"));
         call("SADD long-set", List.of(name));

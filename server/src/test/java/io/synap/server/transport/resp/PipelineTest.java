@@ -21,7 +21,7 @@ class PipelineTest {
     private static final int ROUNDS = 300;
 
     @Test
-    void randomPipelinesAnswerAsAMapWould() throws IOException {
+    void randomPipelineRepliesMatchAHashMapModel() throws IOException {
         SplittableRandom random = new SplittableRandom(TestSeed.get());
         Map<String, String> model = new HashMap<>();
         try (RespTestServer server = RespTestServer.start();
@@ -42,7 +42,7 @@ class PipelineTest {
 
     /** The collections are large enough for the prefetch of their members. */
     @Test
-    void pipelinesOnLargeCollectionsAnswerAsASetWould() throws IOException {
+    void pipelineRepliesOnLargeCollectionsMatchAHashSetModel() throws IOException {
         SplittableRandom random = new SplittableRandom(TestSeed.get());
         Set<String> model = new HashSet<>();
         try (RespTestServer server = RespTestServer.start();

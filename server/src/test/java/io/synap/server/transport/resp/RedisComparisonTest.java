@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The same commands to Synap and to Redis 7.0, and the same bytes from both. Skipped without Redis. */
+/**
+ * Sends the same commands to Synap and Redis 7.0 and expects identical reply bytes. Skipped if Redis is not installed.
+ */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 public class RedisComparisonTest {
@@ -45,7 +47,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void everyScriptedReplyIsTheSame() throws IOException {
+    void repliesToFixedCommandListMatchRedis() throws IOException {
         assumeRedis();
         List<List<String>> script = script("/resp/comparison.txt");
         try (RespTestServer server = RespTestServer.start()) {
@@ -56,7 +58,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void everyScriptedReplyAboutStreamsIsTheSame() throws IOException {
+    void repliesToFixedStreamCommandListMatchRedis() throws IOException {
         assumeRedis();
         List<List<String>> script = script("/resp/comparison-streams.txt");
         try (RespTestServer server = RespTestServer.start()) {
@@ -67,7 +69,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void everyReplyOfARandomSessionWithStreamsIsTheSame() throws IOException {
+    void repliesToRandomStreamCommandsMatchRedis() throws IOException {
         assumeRedis();
         try (RespTestServer server = RespTestServer.start()) {
             for (int version = 2; version <= 3; version++) {
@@ -77,7 +79,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void everyMessageOfARandomSessionIsTheSame() throws IOException {
+    void messagesOfRandomPubSubSessionMatchRedis() throws IOException {
         assumeRedis();
         List<PubSubCommandGenerator.Step> script = PubSubCommandGenerator.script(new SplittableRandom(SEED), 2000);
         try (RespTestServer server = RespTestServer.onOneLoop()) {
@@ -88,7 +90,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void everyReplyOfARandomSessionIsTheSame() throws IOException {
+    void repliesToRandomCommandsMatchRedis() throws IOException {
         assumeRedis();
         try (RespTestServer server = RespTestServer.start()) {
             for (int version = 2; version <= 3; version++) {
@@ -98,7 +100,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void slowCommandsAreKeptTheSame() throws IOException {
+    void slowlogEntriesMatchRedis() throws IOException {
         assumeRedis();
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection ours = new RawRespConnection(server.port());
@@ -107,7 +109,7 @@ public class RedisComparisonTest {
         }
     }
 
-    /** What is kept of some commands, without what differs: ids, times, durations, addresses. */
+    /** Returns the slow log entries of some commands, without ids, timestamps, durations and addresses. */
     private static String slowLog(RawRespConnection client) throws IOException {
         client.call("CONFIG", "SET", "slowlog-log-slower-than", "0");
         client.call("SLOWLOG", "RESET");
@@ -129,7 +131,7 @@ public class RedisComparisonTest {
     }
 
     @Test
-    void protocolErrorsAreTheSame() throws IOException {
+    void protocolErrorsMatchRedis() throws IOException {
         assumeRedis();
         try (RespTestServer server = RespTestServer.start()) {
             for (String bytes : List.of(
@@ -182,7 +184,7 @@ public class RedisComparisonTest {
     }
 
     /**
-     * Without what depends on the time, and on how Redis keeps a stream in memory: it does not know a group's lag once
+     * Masks values that depend on the time or on how Redis stores a stream: Redis does not know a group's lag once
      * events were removed. Redis 7.0 also lacks the time of a consumer's last event.
      */
     private static String masked(String reply) {

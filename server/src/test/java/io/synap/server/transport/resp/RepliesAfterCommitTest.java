@@ -46,7 +46,7 @@ class RepliesAfterCommitTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"comparison", "comparison-streams", "comparison-notifications", "random"})
-    void everyReplyWaitsForTheMajority(String script) throws IOException {
+    void everyReplyWaitsForQuorumCommit(String script) throws IOException {
         List<List<String>> commands = script.equals("random")
                 ? RedisComparisonTest.randomSession(new SplittableRandom(TestSeed.get()))
                         .subList(0, RANDOM_COMMANDS)
@@ -63,7 +63,7 @@ class RepliesAfterCommitTest {
     }
 
     @Test
-    void aReadWaitsForTheWritesThatItHasSeen() throws IOException {
+    void readReplyWaitsUntilObservedWritesAreCommitted() throws IOException {
         List<String> tooEarly = new ArrayList<>();
         try (RespTestServer server = RespTestServer.ofMajority();
                 RawRespConnection writer = new RawRespConnection(server.port());
@@ -101,7 +101,7 @@ class RepliesAfterCommitTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"SET {a}key 2", "APPEND {a}key 2", "EXPIRE {a}key 100", "DEL {a}key", "RENAME {a}key {a}other"})
-    void aReadOfAKeyWaitsForItsOwnChange(String change) throws IOException {
+    void readWaitsForUncommittedWriteToTheSameKey(String change) throws IOException {
         try (RespTestServer server = RespTestServer.ofMajority()) {
             // An attempt shows nothing if the lease ends before the read.
             assertThat(IntStream.range(0, 3).anyMatch(attempt -> isReadAtOnce(server, change)))

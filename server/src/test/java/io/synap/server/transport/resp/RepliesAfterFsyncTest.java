@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replies that wait for the disk: they come late, but in order and complete. */
+/** Replies that wait for an fsync are delayed, but stay complete and in order. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RepliesAfterFsyncTest {
     @TempDir
@@ -93,7 +93,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void aLongCommandWaitsForWhatItHasSeenAtItsBeginning() throws IOException {
+    void timeSlicedReadWaitsForFsyncOfWriteSeenInItsFirstSlice() throws IOException {
         StringBuilder keys = new StringBuilder("EXISTS a");
         for (int i = 0; i < 150_000; i++) {
             keys.append(" {b}").append(i);
@@ -121,7 +121,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void waitingForTheLogAgainAndAgainAnswersEachOnce() throws IOException {
+    void eachPipelinedWaitaofGetsExactlyOneReply() throws IOException {
         int rounds = 500;
         try (RespTestServer server = start(1 << 20, 32 << 10);
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -135,7 +135,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void whoEndsItsSideLearnsThatItsWriteIsSynced() throws IOException {
+    void halfClosedClientReceivesWaitaofReplyAfterFsync() throws IOException {
         try (RespTestServer server = start(1 << 20, 32 << 10);
                 RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -154,7 +154,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void whoWaitsForTheLogIsNotSilent() throws IOException {
+    void clientBlockedOnWalIsExemptFromIdleTimeout() throws IOException {
         String value = "v".repeat(3_000);
         int writes = 100;
         try (RespTestServer server = start(64 << 10, 4 << 10);
@@ -185,7 +185,7 @@ class RepliesAfterFsyncTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"XDEL room", "XACK room readers"})
-    void manyIdsWaitForTheLogAndAreAllDone(String command) throws IOException {
+    void largeXdelAndXackCompleteUnderWalBackpressure(String command) throws IOException {
         int events = 40;
         try (RespTestServer server = start(1 << 20, 64 << 10);
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -214,7 +214,7 @@ class RepliesAfterFsyncTest {
 
     @Test
     @Tag("nightly")
-    void publishToARoomWaitsForAFullLog() throws Exception {
+    void streamPublishWaitsForWalCapacity() throws Exception {
         try (RespTestServer server = start(64 << 10, 4 << 10);
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("SCREATE", "room");
@@ -274,7 +274,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void messagesKeepTheirPlaceAmongRepliesThatWait() throws IOException {
+    void pushMessagesStayOrderedWithRepliesAwaitingFsync() throws IOException {
         try (RespTestServer server = start(1 << 20, 4096);
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("HELLO", "3");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** The Redis connections of a leader that has stepped down. */
 final class RespStepDownTest {
     @Test
-    void idleConnectionClosesBeforeTheServerStops() throws IOException {
+    void idleConnectionIsClosedAsSoonAsLeaderStepsDown() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");

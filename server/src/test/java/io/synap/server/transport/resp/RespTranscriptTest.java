@@ -11,11 +11,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Bytes in, bytes out. */
+/** Sends raw RESP bytes and checks the exact reply bytes. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RespTranscriptTest {
     @Test
-    void pipelinedRequestsAreAnsweredInOrderHoweverTheyAreCut() throws IOException {
+    void pipelineSplitAtAnyByteIsAnsweredInOrder() throws IOException {
         String requests = RawRespConnection.encode(List.of("SET", "a", "hello"))
                 + RawRespConnection.encode(List.of("get", "a"))
                 + "PING\r\n"
@@ -37,7 +37,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void bytesArrivingOneByOneAreTaken() throws IOException {
+    void requestSentByteByByteIsParsed() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             for (char each :
@@ -50,7 +50,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void timesNearTheEndOf64BitsAreAnsweredAsByRedis() throws IOException {
+    void expiryTimesNearLongMaxBehaveAsInRedis() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("SET a b PXAT 9223372036854775807\r\n");
@@ -67,7 +67,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void protocolErrorsAreSaidAndTheConnectionClosed() throws IOException {
+    void protocolErrorIsReportedAndClosesTheConnection() throws IOException {
         try (RespTestServer server = RespTestServer.start()) {
             closes(server, "PING\r\n*1\r\n:1\r\n", "+PONG\r\n-ERR Protocol error: expected '$', got ':'\r\n");
             closes(server, "*2000000\r\n", "-ERR Protocol error: invalid multibulk length (limits.arguments_max)\r\n");
@@ -80,7 +80,7 @@ class RespTranscriptTest {
 
     /** A web page can make a browser send these to any port of its machine, with commands in the body. */
     @Test
-    void nothingIsExecutedAfterALineOfHttp() throws IOException {
+    void httpOrTlsInputClosesConnectionWithoutRunningLaterCommands() throws IOException {
         String refusal = "-ERR Protocol error: this port speaks the Redis protocol, not HTTP or TLS\r\n";
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -106,7 +106,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void linesTypedByHandAreExecuted() throws IOException {
+    void inlineCommandsResemblingHttpAreExecuted() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("SET protocol HTTP/1.1\r\nget protocol\nSET /a b\nGET /a\nSET host: POST\n");
@@ -120,7 +120,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void aClientThatStillSendsReadsWhyItWasRefused() throws IOException {
+    void clientStillSendingOversizedValueReceivesTheProtocolError() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("*2\r\n$3\r\nGET\r\n$99999999\r\n" + "x".repeat(16 * 1024 * 1024));
@@ -136,9 +136,9 @@ class RespTranscriptTest {
         }
     }
 
-    /** Redis takes them for the name without them, or not: its table's random seed decides. */
+    /** Whether Redis ignores trailing NUL bytes in a command name depends on the random seed of its hash table. */
     @Test
-    void zeroBytesAtTheEndOfANameAreNotTheName() throws IOException {
+    void commandNameWithTrailingNulIsUnknown() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("get\0", "a"))
@@ -163,7 +163,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void conditionOnAVersionIsOurOwn() throws IOException {
+    void setIfversionRejectsAVersionMismatch() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("SET", "a", "1", "IFVERSION", "0")).isEqualTo("+OK\r\n");
@@ -189,7 +189,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void valuesOfEverySizeComeBackAsTheyWere() throws IOException {
+    void valuesUpTo10MbRoundTrip() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             for (int size : new int[] {0, 1, 63, 16_383, 16_384, 16_385, 65_536, 100_000, 1_000_000, 10_000_000}) {
@@ -238,7 +238,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void connectionsBeyondTheLimitAreTurnedAway() throws IOException {
+    void connectionAboveMaxclientsIsRejected() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 2, 0, s.outputBytesMax()));
                 RawRespConnection one = new RawRespConnection(server.port());
@@ -253,7 +253,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void silentConnectionsAreClosed() throws IOException {
+    void idleConnectionIsClosedAfterTimeout() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         s -> RespTestServer.withLimits(s, s.limits(), 10, 300, s.outputBytesMax()));
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -282,7 +282,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void aRequestThatOnlyClaimsToBeHugeCostsNothing() throws IOException {
+    void hugeDeclaredBulkLengthsDoNotBlockOtherClients() throws IOException {
         RespLimits limits = RespTestServer.limits(16 * 1024 * 1024);
         try (RespTestServer server =
                 RespTestServer.start(s -> RespTestServer.withLimits(s, limits, 100, 0, s.outputBytesMax()))) {
@@ -301,7 +301,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void keysAreReturnedOnceEachWhileOthersGoOn() throws IOException {
+    void keysCommandReturnsEachOf30000KeysOnce() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             StringBuilder sets = new StringBuilder();
@@ -326,7 +326,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void adminCommandsAreDelegated() throws IOException {
+    void configClientAndCommandSubcommandsReturnExpectedReplies() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("CONFIG", "GET", "TIME*")).isEqualTo("*2\r\n$7\r\ntimeout\r\n$1\r\n0\r\n");
@@ -351,7 +351,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void settingsChangeAllOrNoneAndTheErrorIsSaidOnce() throws IOException {
+    void configSetIsAtomicAndReportsASingleError() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("CONFIG", "SET", "timeout", "5", "loglevel", "shout"))
@@ -365,7 +365,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void withoutALogNobodyCanWaitForIt() throws IOException {
+    void waitaofFailsWhenPersistenceIsDisabled() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {

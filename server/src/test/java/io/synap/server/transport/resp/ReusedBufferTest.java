@@ -26,8 +26,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The clients of an event loop share its buffers, and none may get what another has left in them. One client reads its data with
- * each command of the catalogue. Directly after that, another client sends the same request for a name that has no such data.
+ * The clients of an event loop share its buffers, which must not leak data between them. One client reads its data with
+ * each command of the catalogue. Directly afterwards, another client sends the same request for a name that has no such
+ * data.
  */
 final class ReusedBufferTest {
     private static final String MARKER = "s3cret";

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A client that asks and does not read must not hurt the server or the others. */
+/** A client that sends requests without reading the replies must not harm the server or other clients. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class SlowClientTest {
     private static final int VALUE_BYTES = 8 * 1024 * 1024;
@@ -66,7 +66,7 @@ class SlowClientTest {
     }
 
     @Test
-    void whatWasHandedOutInPartIsNotRefused() throws Exception {
+    void startedQreceiveReplyCompletesDespiteTheBufferLimit() throws Exception {
         int messages = 20_000;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1_024));
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -108,7 +108,7 @@ class SlowClientTest {
     }
 
     @Test
-    void aClientThatTakesNothingIsClosedAfterAWhile() throws Exception {
+    void clientThatStopsReadingIsClosedAfterStallTimeout() throws Exception {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, s.buffersBytesMax()));
                 RawRespConnection other = new RawRespConnection(server.port());
@@ -125,7 +125,7 @@ class SlowClientTest {
     }
 
     @Test
-    void whatManySmallArgumentsTakeOnTheHeapIsCounted() throws Exception {
+    void manySmallArgumentsCountAgainstTheHeapBudget() throws Exception {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection other = new RawRespConnection(server.port())) {
             long before = RequestHeapBudget.GLOBAL.reservedBytes();
@@ -142,7 +142,7 @@ class SlowClientTest {
     }
 
     @Test
-    void requestsThatOnlyClaimToBeLargeTakeFewBuffers() throws Exception {
+    void hugeDeclaredBulkLengthsAreNotPreallocated() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
                 RawRespConnection other = new RawRespConnection(server.port())) {
             long before = bufferBytes();
@@ -162,7 +162,7 @@ class SlowClientTest {
     }
 
     @Test
-    void unfinishedRequestsDoNotKeepBuffersShortForEver() throws Exception {
+    void stalledPartialRequestsAreDroppedUnderBufferPressure() throws Exception {
         long buffers = 4L * 1024 * 1024;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, buffers));
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -184,7 +184,7 @@ class SlowClientTest {
     }
 
     @Test
-    void whatKeysGathersIsCountedBeforeItIsSent() throws Exception {
+    void unsentKeysReplyCountsAgainstTheBufferBudget() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1024 * 1024));
                 RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -208,7 +208,7 @@ class SlowClientTest {
         }
     }
 
-    /** Asks until buffers hold no more; the test's timeout bounds it. */
+    /** Polls until buffer usage is at most {@code bytesMax}. The test's timeout bounds the wait. */
     private static void awaitBuffersAtMost(RawRespConnection other, long bytesMax) throws IOException {
         long held = Long.MAX_VALUE;
         while (held > bytesMax) {

@@ -86,7 +86,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void scriptIsRefusedBeforeItsRemoval() throws IOException {
+    void scriptIsRejectedBeforeItPopsAnElement() throws IOException {
         assertThat(client.call("EVAL", "return redis.call('RPUSH', 'active', redis.call('LPOP', 'pending'))", "0"))
                 .startsWith("-MISCONF");
         assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending')", "0"))
@@ -96,7 +96,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void longScriptStoresWhatItHasRemovedBeforeTheDiskBecameFull() throws IOException {
+    void runningScriptCanPushPoppedElementAfterDiskFills() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.send(RawRespConnection.encode(List.of("EVAL", """
             local job = redis.call('LPOP', 'pending')
@@ -165,14 +165,14 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionWithAScriptIsRefusedBeforeItsRemoval() throws IOException {
+    void transactionWithWritingScriptIsAbortedBeforeItsPop() throws IOException {
         assertThat(exec(client, "LPOP pending", "EVAL redis.call(unpack(ARGV)) 0 RPUSH active job"))
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");
     }
 
     @Test
-    void transactionRemovesNothingBeforeARefusedEvent() throws IOException {
+    void transactionWithRejectedStreamAppendDeletesNothing() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SCREATE", "room");
         client.call("MULTI");
@@ -186,12 +186,12 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionPublishesToAShardChannel() throws IOException {
+    void transactionCanPopAndPublishToShardChannelOnFullDisk() throws IOException {
         assertThat(exec(client, "LPOP pending", "SPUBLISH channel job")).isEqualTo("*2\r\n$3\r\njob\r\n:0\r\n");
     }
 
     @Test
-    void transactionRemovesNothingWhileAScriptHoldsTheRoomOfItsEvent() throws IOException {
+    void transactionLosesNoElementWhileAScriptLocksItsTargetStream() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SCREATE", "room");
         try (RawRespConnection script = new RawRespConnection(server.port());

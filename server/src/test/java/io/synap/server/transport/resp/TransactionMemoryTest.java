@@ -40,7 +40,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void admittedTransactionExecutesItsFirstWriteToo() throws IOException {
+    void admittedTransactionCompletesEvenIfItExceedsMaxmemory() throws IOException {
         client.call("RPUSH", "pending", "job");
         leaveFree(60);
 
@@ -49,7 +49,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionIsRefusedAsAWholeAtTheLimitOfMessages() throws IOException {
+    void transactionIsAbortedAtTheMessageMemoryLimit() throws IOException {
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);
         budget.setMessagingPercentMax(5);
@@ -84,7 +84,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptsAtTheOvercommitLimitAreRefusedBeforeTheirRemoval() throws IOException {
+    void scriptAtOvercommitLimitIsRejectedBeforeItDeletes() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -99,7 +99,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptCompletesFarAboveALoweredMaximum() throws IOException {
+    void popAndPushScriptCompletesAfterMaxmemoryIsLoweredBelowUsage() throws IOException {
         eval("for i = 1, 10 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB);
         client.call("RPUSH", "pending", "job");
         budget.change(MIB, EvictionPolicy.NOEVICTION);
@@ -118,7 +118,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void fieldsAreNotStoredWithoutTheirTtl() throws IOException {
+    void hsetexOutOfMemoryStoresNoFieldWithoutItsTtl() throws IOException {
         List<String> command = new ArrayList<>(List.of("HSETEX", "hash", "EX", "100", "FIELDS", "30"));
         for (int i = 0; i < 30; i++) {
             command.addAll(List.of(i + "f".repeat(MIB), "value"));
@@ -137,7 +137,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void moveThatIsRefusedAtTheOvercommitLimitKeepsItsMember() throws IOException {
+    void smoveRejectedAtOvercommitLimitLosesNoMember() throws IOException {
         eval("for i = 1, 400 do redis.call('SADD', 'from', ('m'):rep(i)) end", "");
         client.call("SET", "first", "1");
         leaveFree(0);
@@ -155,7 +155,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void keysThatCanBeEvictedLaterDoNotLiftTheLimitOfAScript() throws IOException {
+    void scriptOvercommitLimitAlsoAppliesWithLruEviction() throws IOException {
         server.node().limit(new TransactionSizeLimit(MIB));
         budget.change(16 * MIB, EvictionPolicy.ALLKEYS_LRU);
 
@@ -164,7 +164,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void bitFieldThatWouldLogTooMuchChangesNothing() throws IOException {
+    void bitfieldAboveTransactionSizeLimitChangesNothing() throws IOException {
         server.node().limit(new TransactionSizeLimit(MIB));
         String key = "k".repeat(10_000);
 
@@ -175,7 +175,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptsThatBeginWithAKeyAreRefusedBeforeItAtTheLimitOfMessages() throws IOException {
+    void scriptAtMessageMemoryLimitIsRejectedBeforeItsFirstKeyWrite() throws IOException {
         budget.change(1000L * MIB, EvictionPolicy.NOEVICTION);
         budget.setMessagingPercentMax(1);
         String send = "redis.call('INCR', 'sent') local text = ('x'):rep(ARGV[1])"
@@ -191,7 +191,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionsWithAScriptAtTheOvercommitLimitAreRefusedBeforeTheirRemoval() throws IOException {
+    void transactionWithScriptAtOvercommitLimitIsAbortedBeforeItsPop() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -205,7 +205,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptAtTheOvercommitLimitLearnsThatItsWritesRemain() throws IOException {
+    void oomErrorInMidScriptStatesThatEarlierWritesRemain() throws IOException {
         leaveFree(MIB);
 
         assertThat(eval(
@@ -217,7 +217,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionIsRefusedBeforeItsRemovalIfItsEventDoesNotFit() throws IOException {
+    void transactionIsAbortedBeforeItsPopIfStreamAppendExceedsMemory() throws IOException {
         client.call("RPUSH", "pending", "job");
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);

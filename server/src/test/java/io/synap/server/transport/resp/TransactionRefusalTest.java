@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** After a refusal for capacity, the later commands of a transaction write nothing. */
+/** After a capacity error, the remaining commands of a transaction write nothing. */
 @Timeout(60)
 final class TransactionRefusalTest {
     private static final RespTestServer SERVER = RespTestServer.onOneLoop();
@@ -44,7 +44,7 @@ final class TransactionRefusalTest {
         SETRANGE result 20000000 job                        | -ERR string exceeds
         EVAL redis.call(unpack(ARGV)) 0 QPUBLISH full job   | -QUEUEFULL
         """)
-    void nothingIsRemovedAfterARefusal(String refused, String error) throws IOException {
+    void capacityErrorFailsTheRemainingWritesOfATransaction(String refused, String error) throws IOException {
         client.call("MULTI");
         client.call(refused.replace("LARGE", "x".repeat(2 << 20)).split(" ", -1));
         client.call("LPOP", "pending");
@@ -61,14 +61,14 @@ final class TransactionRefusalTest {
     }
 
     @Test
-    void otherErrorsStopNothing() throws IOException {
+    void wrongTypeErrorDoesNotStopLaterWrites() throws IOException {
         assertThat(exec(client, "INCR pending", "DEL pending"))
                 .contains("-WRONGTYPE")
                 .endsWith(":1\r\n");
     }
 
     @Test
-    void scriptCanPutBackWhatWasRefused() throws IOException {
+    void scriptCanRestorePoppedElementAfterARejectedWrite() throws IOException {
         client.call("MULTI");
         client.call("EVAL", """
             local job = redis.call('LPOP', 'pending')

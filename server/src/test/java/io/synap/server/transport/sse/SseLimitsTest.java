@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import org.junit.jupiter.api.Test;
 
-/** Many slow clients together are bounded, and clients that read their events get more. */
+/** Tests how the shared buffer budget limits the buffer of each SSE stream. */
 final class SseLimitsTest {
     private static final long SHARED = 32 << 20;
     private static final int EACH = 1 << 20;
@@ -13,7 +13,7 @@ final class SseLimitsTest {
     private final ConnectionBufferBudget shared = new ConnectionBufferBudget(SHARED);
 
     @Test
-    void theMoreAllStreamsHoldTheLessEachMayHold() {
+    void perStreamBufferLimitShrinksAsSharedBudgetFills() {
         SseLimits limits = new SseLimits(EACH, 0, 0, SHARED);
         shared.adjust(SHARED / 2);
         assertThat(limits.streamBytesMax(shared)).isEqualTo(EACH);

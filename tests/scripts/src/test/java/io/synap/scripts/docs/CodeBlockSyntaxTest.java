@@ -39,7 +39,7 @@ final class CodeBlockSyntaxTest {
     }
 
     @Test
-    void marksAreKnown() {
+    void codeBlocksUseOnlyKnownMarkers() {
         Set<String> known = Set.of(
                 MarkdownCodeBlock.FRAGMENT,
                 MarkdownCodeBlock.MANUAL,
@@ -52,7 +52,7 @@ final class CodeBlockSyntaxTest {
     }
 
     @Test
-    void jsonParses() {
+    void jsonBlocksInDocsHaveValidSyntax() {
         assertThat(unreadable(new ObjectMapper(), "json", "{\"a\": 1,}"))
                 .singleElement()
                 .asString()
@@ -60,7 +60,7 @@ final class CodeBlockSyntaxTest {
     }
 
     @Test
-    void yamlParses() {
+    void yamlBlocksInDocsHaveValidSyntax() {
         assertThat(unreadable(new YAMLMapper(), "yaml", "a: [1"))
                 .singleElement()
                 .asString()
@@ -82,7 +82,7 @@ final class CodeBlockSyntaxTest {
     }
 
     @Test
-    void shellParses() throws IOException {
+    void shellBlocksInDocsHaveValidSyntax() throws IOException {
         write(blocksAnd("", "$ echo (a)\na"), MarkdownCodeBlock::shell);
         assertThat(new BashRunner(folder, WITHOUT_SERVER)
                         .run("for file in *; do bash -n \"$file\" 2>/dev/null || echo \"$file\"; done")
@@ -93,7 +93,7 @@ final class CodeBlockSyntaxTest {
 
     @Test
     @Tag("ci")
-    void pythonParses() throws IOException {
+    void pythonBlocksInDocsHaveValidSyntax() throws IOException {
         CheckoutProcessRunner.require("python3");
         write(blocksAnd("python", "print(1"), block -> block.is("python") ? block.text() : "");
         assertThat(new BashRunner(folder, WITHOUT_SERVER).run("""

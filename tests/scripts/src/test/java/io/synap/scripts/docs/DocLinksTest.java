@@ -28,7 +28,7 @@ final class DocLinksTest {
     }
 
     @Test
-    void faultsAreFound() {
+    void checkerDetectsBrokenLinksAndUnreachablePages() {
         List<MarkdownPage> pages = List.of(
                 MarkdownPage.of(
                         "README.md", "# A `b`, c\n# A b c\n[1](#a-b-c-1) [2](#a) [3](docs/none.md) `[4](code)`"),
@@ -56,7 +56,7 @@ final class DocLinksTest {
         return broken;
     }
 
-    /** A link to a folder reaches the pages in it. The README of a package is a start of its own. */
+    /** A link to a folder reaches all pages in it. The README of a package counts as an additional root. */
     private static List<String> unreachable(List<MarkdownPage> pages) {
         Map<Path, MarkdownPage> left = new HashMap<>(byFile(pages));
         List<MarkdownPage> reached =

@@ -130,7 +130,7 @@ final class ExamplesIT {
     }
 
     @TestFactory
-    Stream<DynamicTest> examplesPrintWhatTheirPagesSay() {
+    Stream<DynamicTest> examplesProduceTheirDocumentedOutput() {
         assertThat(pages).hasSizeGreaterThan(10);
         return pages.stream().map(page -> DynamicTest.dynamicTest(page.name(), () -> run(page)));
     }
@@ -167,7 +167,7 @@ final class ExamplesIT {
     }
 
     @Test
-    void otherOutputAndFailuresAreFound() {
+    void checkerDetectsWrongOutputAndFailingExamples() {
         CheckoutProcessRunner.require("python3");
         for (String wrong :
                 List.of("```\n$ echo one\ntwo\n```", "```python\nprint(1)  # 2\n```", "```python\nexit(1)\n```")) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Loses two members of three, types the runbook, and lets a former member return. */
+/** Kills two of three members, runs the runbook's commands, and restarts a former member. */
 @Tag("nightly")
 final class LostMajorityIT {
     private static final List<String> NAMES = List.of("n1", "n2", "n3");

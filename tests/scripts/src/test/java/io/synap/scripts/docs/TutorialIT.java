@@ -16,7 +16,7 @@ final class TutorialIT {
     private static final String RESTART = "start it again";
 
     @Test
-    void everyCommandAnswersAsPrinted() throws IOException {
+    void readmeAndTutorialCommandsProduceTheirDocumentedOutput() throws IOException {
         CheckoutProcessRunner.require("curl");
         CheckoutProcessRunner.require("redis-cli");
         Path folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "tutorial")

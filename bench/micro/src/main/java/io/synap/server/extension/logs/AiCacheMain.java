@@ -15,7 +15,10 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Measures cached answers about an analysis of 50,000 lines. The clients run in the server's process, and share its cores. */
+/**
+ * Measures the throughput and latency of AI response cache hits for an analysis of 50,000 lines. The clients run in the
+ * server's process and share its cores.
+ */
 final class AiCacheMain {
     private static final int CLIENTS = 4;
     private static final int SECONDS = 4;
@@ -30,60 +33,60 @@ final class AiCacheMain {
 
     public static void main(String[] arguments) throws IOException {
         try (LogServerFixture server = LogServerFixture.start()) {
-            overHttp(server);
-            inProcess(server);
+            measureOverHttp(server);
+            measureInProcess(server);
         }
     }
 
-    private static void overHttp(LogServerFixture server) {
-        AssistantFixture shop = AssistantFixture.about(server, LOG.repeat(417));
-        FakeAiProvider.Model model = shop.newModel("openai");
-        String pattern = shop.pattern("space");
-        Map<String, Supplier<JsonNode>> kinds = new LinkedHashMap<>();
-        kinds.put("analysis", () -> shop.explain("analysis", shop.analysis()));
-        kinds.put("pattern", () -> shop.explain("pattern_id", pattern));
-        kinds.put("chat", () -> shop.chat("message", "Is the disk full?"));
+    private static void measureOverHttp(LogServerFixture server) {
+        AssistantFixture assistant = AssistantFixture.about(server, LOG.repeat(417));
+        FakeAiProvider.Model model = assistant.newModel("openai");
+        String pattern = assistant.pattern("space");
+        Map<String, Supplier<JsonNode>> requestsByKind = new LinkedHashMap<>();
+        requestsByKind.put("analysis", () -> assistant.explain("analysis", assistant.analysis()));
+        requestsByKind.put("pattern", () -> assistant.explain("pattern_id", pattern));
+        requestsByKind.put("chat", () -> assistant.chat("message", "Is the disk full?"));
         // Fills the cache and warms up the JIT compiler.
-        kinds.values().forEach(question -> nanos(question, CLIENTS));
+        requestsByKind.values().forEach(request -> measureLatencies(request, CLIENTS));
 
-        kinds.forEach((kind, question) -> {
-            long perSecond = nanos(question, CLIENTS).length / SECONDS;
-            long[] alone = nanos(question, 1);
-            double p99 = (double) alone[alone.length * 99 / 100] / 1e6;
+        requestsByKind.forEach((kind, request) -> {
+            long perSecond = measureLatencies(request, CLIENTS).length / SECONDS;
+            long[] singleClientNanos = measureLatencies(request, 1);
+            double p99 = (double) singleClientNanos[singleClientNanos.length * 99 / 100] / 1e6;
             System.out.printf(
                     Locale.ROOT,
                     "%s: %d cached answers/s with %d clients; one client p50 %.2f ms, p99 %.2f ms%n",
                     kind,
                     perSecond,
                     CLIENTS,
-                    (double) alone[alone.length / 2] / 1e6,
+                    (double) singleClientNanos[singleClientNanos.length / 2] / 1e6,
                     p99);
         });
         System.out.printf("calls to the provider: %d%n", model.calls().size());
     }
 
-    private static void inProcess(LogServerFixture server) throws IOException {
+    private static void measureInProcess(LogServerFixture server) throws IOException {
         String project = server.newProject();
         var _ = FakeAiProvider.choose(server, project, "openai");
         List<AiGateway.Message> prompt = List.of(AiGateway.Message.user("0123456789abcdef".repeat(1000)));
         AiGateway.Options options = new AiGateway.Options(100, false, () -> false);
         server.ai().generate(project, "", prompt, options, null);
-        int answers = 10_000;
+        int requestCount = 10_000;
         long start = System.nanoTime();
-        for (int i = 0; i < answers; i++) {
+        for (int i = 0; i < requestCount; i++) {
             server.ai().generate(project, "", prompt, options, null);
         }
-        double rate = answers / ((System.nanoTime() - start) / 1e9);
+        double rate = requestCount / ((System.nanoTime() - start) / 1e9);
         System.out.printf("cache: %.0f answers/s for a prompt of 16 KB, one thread, without HTTP%n", rate);
     }
 
-    /** The sorted durations of all requests. */
-    private static long[] nanos(Supplier<JsonNode> question, int clients) {
+    /** Repeats the request from concurrent clients, and returns the sorted latencies in nanoseconds. */
+    private static long[] measureLatencies(Supplier<JsonNode> request, int clients) {
         long end = System.nanoTime() + SECONDS * 1_000_000_000L;
         Supplier<LongStream> client = () -> {
             LongStream.Builder durations = LongStream.builder();
             for (long start = System.nanoTime(); start - end < 0; start = System.nanoTime()) {
-                var _ = question.get();
+                var _ = request.get();
                 durations.add(System.nanoTime() - start);
             }
             return durations.build();

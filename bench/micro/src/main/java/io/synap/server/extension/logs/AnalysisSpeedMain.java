@@ -21,12 +21,12 @@ final class AnalysisSpeedMain {
             AnalysisFixture analyses = new AnalysisFixture(server, project);
             var _ = analyses.get(oldest);
             System.out.printf("restart and first result: %d ms%n", (System.nanoTime() - stopped) / 1_000_000);
-            LatencyAndHeapProbe.latency("the oldest result", 200, () -> analyses.get(oldest));
-            LatencyAndHeapProbe.latency("the first page", 20, () -> analyses.list(""));
-            LatencyAndHeapProbe.latency("a filter over all", 3, () -> analyses.list("name=n7"));
-            LatencyAndHeapProbe.latency(
+            LatencyAndHeapProbe.printLatency("the oldest result", 200, () -> analyses.get(oldest));
+            LatencyAndHeapProbe.printLatency("the first page", 20, () -> analyses.list(""));
+            LatencyAndHeapProbe.printLatency("a filter over all", 3, () -> analyses.list("name=n7"));
+            LatencyAndHeapProbe.printLatency(
                     "one more is completed", 20, () -> analyses.start("{'refresh':true,'wait':true}"));
-            LatencyAndHeapProbe.latency(
+            LatencyAndHeapProbe.printLatency(
                     "one more is accepted", 20, () -> analyses.start("{'search':'cart','refresh':true}"));
             System.out.printf(
                     "kept %s, heap %d MB%n",

@@ -4,7 +4,7 @@ import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.util.Random;
 
-/** Measures suggestions and lists over HTTP, and the heap, of a knowledge base with 10,000 entries. */
+/** Measures the HTTP latency of suggestions and listings, and the heap use, of a knowledge base with 10,000 entries. */
 final class KnowledgeSpeedMain {
     private KnowledgeSpeedMain() {}
 
@@ -17,14 +17,14 @@ final class KnowledgeSpeedMain {
             var _ = base.ids("disk");
             long heap = LatencyAndHeapProbe.heapBytes();
             samples.loadTenThousand(base, random);
-            LatencyAndHeapProbe.latency("the first suggestion", 1, () -> base.ids("disk"));
+            LatencyAndHeapProbe.printLatency("the first suggestion", 1, () -> base.ids("disk"));
             System.out.printf("heap for each entry: %d bytes%n", (LatencyAndHeapProbe.heapBytes() - heap) / 10_000);
-            LatencyAndHeapProbe.latency("a suggestion", 300, () -> {
+            LatencyAndHeapProbe.printLatency("a suggestion", 300, () -> {
                 int question = random.nextInt(samples.questions.size());
                 base.ids(samples.questions.get(question).text());
             });
-            LatencyAndHeapProbe.latency("a page of the list", 100, () -> base.get("/knowledge"));
-            LatencyAndHeapProbe.latency("a search in the list", 20, () -> base.get("/knowledge?search=disk"));
+            LatencyAndHeapProbe.printLatency("a page of the list", 100, () -> base.get("/knowledge"));
+            LatencyAndHeapProbe.printLatency("a search in the list", 20, () -> base.get("/knowledge?search=disk"));
         }
     }
 }

@@ -8,8 +8,8 @@ import java.util.Locale;
 final class LatencyAndHeapProbe {
     private LatencyAndHeapProbe() {}
 
-    /** Prints the times of some calls. */
-    static void latency(String what, int calls, Runnable call) {
+    /** Repeats a call, and prints its first, median and p95 latency. */
+    static void printLatency(String label, int calls, Runnable call) {
         double[] millis = new double[calls];
         for (int i = 0; i < calls; i++) {
             long start = System.nanoTime();
@@ -21,7 +21,7 @@ final class LatencyAndHeapProbe {
         System.out.printf(
                 Locale.ROOT,
                 "%s: first %.1f ms, median %.1f ms, p95 %.1f ms%n",
-                what,
+                label,
                 first,
                 millis[calls / 2],
                 millis[calls * 95 / 100]);

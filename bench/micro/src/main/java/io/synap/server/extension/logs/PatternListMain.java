@@ -13,7 +13,7 @@ final class PatternListMain {
             ProjectSeeder.addPatterns(server, project);
             for (String list : List.of("patterns", "patterns?category=infrastructure")) {
                 String path = "/api/v1/projects/" + project + "/" + list;
-                LatencyAndHeapProbe.latency(list, 3, () -> server.get(path).ok());
+                LatencyAndHeapProbe.printLatency(list, 3, () -> server.get(path).ok());
             }
         }
     }

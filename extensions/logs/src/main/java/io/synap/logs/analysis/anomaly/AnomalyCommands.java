@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /** The command that finds anomalies. Thread-safe. */
 public final class AnomalyCommands {
-    /** Enough for a baseline by the day of the week. */
+    /** The default history length, long enough for a weekly seasonal baseline. */
     private static final long HISTORY_MILLIS = 28 * AnomalyTimeWindows.DAY_MILLIS;
 
     private final LogProjectStore store;
@@ -53,7 +53,7 @@ public final class AnomalyCommands {
                 request.text(SESSION, "trace_id").replaceFirst("^attributes\\.", ""),
                 ZoneId.of(store.metadata().project(request.project()).timeZone()),
                 request.time(FINDING_FROM, Long.MIN_VALUE),
-                // Nothing is missing in the future.
+                // A range that ends in the future must not be reported as a silence.
                 to > store.nowMillis() ? Long.MAX_VALUE : to,
                 LogScanExecutor.limit(request));
         long historyMillis = request.integer(HISTORY_MS, HISTORY_MILLIS);

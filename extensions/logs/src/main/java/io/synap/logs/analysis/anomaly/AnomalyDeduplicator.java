@@ -17,7 +17,7 @@ final class AnomalyDeduplicator {
 
     private AnomalyDeduplicator() {}
 
-    /** A change of frequency belongs to the source if all its patterns have changed, and otherwise to the pattern. */
+    /** Attributes a rate change to the source if all its patterns changed, and otherwise to the pattern. */
     static List<AnomalyFinding> deduplicate(List<AnomalyFinding> findings) {
         List<AnomalyFinding> patternFindings =
                 findings.stream().filter(candidate -> candidate.patternId() != null).toList();
@@ -26,12 +26,12 @@ final class AnomalyDeduplicator {
                 .filter(source -> patternFindings.stream()
                         .noneMatch(candidate -> isPartOf(candidate, source) && excess(candidate) / excess(source) >= 0.5))
                 .toList();
-        List<AnomalyFinding> kept = new ArrayList<>(sourceFindings);
+        List<AnomalyFinding> deduplicated = new ArrayList<>(sourceFindings);
         patternFindings.stream()
                 .filter(candidate -> sourceFindings.stream()
                         .noneMatch(source -> isPartOf(candidate, source) && logRatio(candidate) < logRatio(source) + 1))
-                .forEach(kept::add);
-        return kept;
+                .forEach(deduplicated::add);
+        return deduplicated;
     }
 
     private static boolean isPartOf(AnomalyFinding pattern, AnomalyFinding source) {
@@ -50,7 +50,7 @@ final class AnomalyDeduplicator {
         return Math.abs(Math.log((finding.observed() + 0.5) / (finding.expected() + 0.5)));
     }
 
-    /** The further findings, without the changes of frequency that the known ones explain. */
+    /** Returns the candidates, except rate changes that existing findings already explain. */
     static List<AnomalyFinding> notExplainedBy(List<AnomalyFinding> existing, List<AnomalyFinding> candidates) {
         Map<String, List<AnomalyFinding>> byPattern =
                 existing.stream().collect(Collectors.groupingBy(candidate -> Objects.requireNonNullElse(candidate.patternId(), "")));
@@ -76,7 +76,10 @@ final class AnomalyDeduplicator {
                 .anyMatch(candidate -> candidate.overlaps(finding.fromMs(), finding.toMs()));
     }
 
-    /** Patterns that start to do the same in one window are listed with the first of them. Errors stay apart. */
+    /**
+     * Merges findings with the same kind, direction and start window into the first one. Error patterns are never
+     * merged.
+     */
     static List<AnomalyFinding> grouped(List<AnomalyFinding> ordered, long widthMillis) {
         Map<Group, List<String>> groups = new HashMap<>();
         Map<AnomalyFinding, List<String>> leaders = new LinkedHashMap<>();

@@ -23,17 +23,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the anomalies among records. It keeps at most about 50 MB, and a few MB for a usual log. The order of the records does not
- * matter, unless the result names a limit. Confined to one thread.
+ * Detects anomalies in log records: feed records to {@link #add}, then request the result. It runs the new-pattern,
+ * rate, session, value and incident detectors and merges their findings. Uses a few MB for a typical log and at most
+ * about 50 MB. Record order does not matter unless a limit is reached. Confined to one thread.
  */
 public final class AnomalyDetector {
     /**
-     * @param windowMillis at least this wide; 0 lets the range decide
-     * @param session {@code trace_id}, {@code thread} or the name of an attribute
-     * @param zone in which days and weeks repeat
-     * @param fromMillis earlier records are only the baseline
-     * @param toMillis up to this time, a lack of records is a silence; {@link Long#MAX_VALUE} for the time of the last record
-     * @param limit the most findings in the result
+     * @param windowMillis the minimum window width, or 0 to derive it from the range
+     * @param session the session key: {@code trace_id}, {@code thread} or an attribute name
+     * @param zone the time zone for daily and weekly seasonality
+     * @param fromMillis earlier records serve only as the baseline
+     * @param toMillis missing records count as a silence up to this time; {@link Long#MAX_VALUE} means up to the
+     *     last record
+     * @param limit the maximum number of findings
      */
     public record Options(
             AnomalySensitivity sensitivity,
@@ -46,7 +48,7 @@ public final class AnomalyDetector {
             int limit) {
         public static final Options DEFAULT = of(AnomalySensitivity.MEDIUM, ZoneOffset.UTC);
 
-        /** All kinds among all records. */
+        /** Returns options that detect all anomaly kinds over the full time range. */
         public static Options of(AnomalySensitivity sensitivity, ZoneId zone) {
             return new Options(
                     sensitivity, EnumSet.allOf(Kind.class), 0, "trace_id", zone, Long.MIN_VALUE, Long.MAX_VALUE, 100);
@@ -54,10 +56,10 @@ public final class AnomalyDetector {
     }
 
     /**
-     * @param findings those of incidents, each from cause to symptom; then errors; then by score
-     * @param total with those beyond the limit
-     * @param kinds how many there are of each
-     * @param limitsReached what was left out to bound the memory and the time, as sentences
+     * @param findings incident findings from cause to symptom, then errors, then the rest by score
+     * @param total the number of findings before the limit is applied
+     * @param kinds the number of findings per kind
+     * @param limitsReached messages that describe the data skipped because of memory and time limits
      */
     public record Result(
             List<AnomalyFinding> findings,
@@ -73,11 +75,11 @@ public final class AnomalyDetector {
             .thenComparing(AnomalyFinding::toString);
 
     private static final int SERIES_MAX = 4000;
-    /** The further findings of an incident follow those of the other incidents. */
+    /** This many findings of each incident are listed first; the rest follow after all incidents. */
     private static final int LEADING_FINDINGS = 8;
-    /** A shorter log has not shown its periodic jobs and rare messages, so a single event in it is not known to be unusual. */
+    /** The warm-up period. A shorter log has not yet shown its periodic jobs and rare messages. */
     private static final long LEARNING_MILLIS = 900_000;
-    /** So many records show the usual values and sessions, however short the log is. */
+    /** This many records give a baseline for values and sessions, even during the warm-up period. */
     private static final long LEARNING_RECORDS = 50_000;
 
     private final Set<String> limitsReached = new TreeSet<>();
@@ -87,7 +89,7 @@ public final class AnomalyDetector {
     private final SessionAnomalyDetector sessions;
     private final ValueOutlierDetector values;
     private final ServiceSignals signals;
-    /** The exceptions of files without times. They are counted, but are no change. */
+    /** Exceptions from files without timestamps. They are counted but excluded from change detection. */
     private final ServiceSignals undated = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
     private final ServiceNameResolver services;
@@ -95,7 +97,7 @@ public final class AnomalyDetector {
     private long records;
     private long lastAddedMillis;
 
-    /** With the built-in rules, and the ids of sources as their names. */
+    /** Creates a detector that uses the built-in classification rules, and source ids as source names. */
     public AnomalyDetector(PatternLookup patternLookup, Options options) {
         this(patternLookup, options, PatternClassifier.BUILT_IN, id -> id);
     }
@@ -127,7 +129,7 @@ public final class AnomalyDetector {
         if (pattern != null && options.kinds().contains(Kind.SESSION)) {
             sessions.add(record, pattern);
         }
-        // The variables of rare patterns would take the room of those that can be judged.
+        // Skip rare patterns, whose variables would use up capacity without yielding enough samples.
         if (pattern != null
                 && options.kinds().contains(Kind.VALUE)
                 && patternLookup.find(pattern.id)
@@ -137,12 +139,12 @@ public final class AnomalyDetector {
         }
     }
 
-    /** @param progress can end the comparison of counts; the result then names that as a limit */
+    /** @param progress can stop the analysis early, which is reported in {@code limitsReached} */
     public Result result(Progress progress) {
         return result(progress, Long.MIN_VALUE);
     }
 
-    /** The same after a scan from the newest record on that has ended early. Its last source lacks the earlier counts. */
+    /** Returns the result after an interrupted newest-first scan, whose last source lacks its older counts. */
     Result resultOfPartialScan(Progress progress) {
         return result(progress, lastAddedMillis);
     }
@@ -222,7 +224,7 @@ public final class AnomalyDetector {
         }
         all.addAll(AnomalyDeduplicator.notExplainedBy(
                 all, new RateAnomalyDetector(counts, windows, options.sensitivity(), limitsReached).findings(all, progress)));
-        // A small change shows only over a longer time.
+        // Small changes become significant only in wider windows.
         List<AnomalyFinding> gradual =
                 new RateAnomalyDetector(counts, windows.wider(), options.sensitivity(), limitsReached).findings(all, progress);
         all.addAll(AnomalyDeduplicator.notExplainedBy(

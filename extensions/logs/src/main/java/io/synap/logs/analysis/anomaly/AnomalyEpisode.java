@@ -6,20 +6,20 @@ import java.util.List;
 import java.util.function.IntToDoubleFunction;
 
 /**
- * A run of anomalous windows, which ends at two usual ones. Immutable.
+ * A run of anomalous windows, ended by two consecutive normal windows. Immutable.
  *
- * @param peak the most unusual one
+ * @param peak the index of the highest-scoring window
  */
 record AnomalyEpisode(int first, int last, int peak) {
     /** A window with this score continues an episode, so that a change near the threshold does not split into many. */
     static final double CONTINUATION_SCORE = 0.5;
 
-    /** From so many on, episodes are recurring, such as a job that runs each hour. */
+    /** This many episodes count as recurring, as with an hourly job. */
     private static final int RECURRING_EPISODES_MIN = 5;
     /** An episode must exceed recurring ones at least by this factor. */
     private static final double FACTOR_MIN = 2;
 
-    /** @param scores at least 1 for a window that is unusual */
+    /** @param scores the score per window; 1 or more is anomalous */
     static List<AnomalyEpisode> of(double[] scores) {
         List<AnomalyEpisode> episodes = new ArrayList<>();
         int lastJoinableWindow = -1;

@@ -7,15 +7,16 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One anomaly. The kind gives the unit of {@code observed}, {@code expected} and {@code threshold}. Immutable.
+ * One detected anomaly. Its kind determines the unit of {@code observed}, {@code expected} and {@code threshold}.
+ * Immutable.
  *
- * @param toMs the first time after it
- * @param score the evidence as a multiple of what the sensitivity demands; at least 1
- * @param explanation the threshold and its reason
- * @param recordId of an example; for a silence, of a record before it. {@link RecentAnomalyDetector} leaves it null
- * @param level the most severe one of the pattern or the source
- * @param relatedPatternIds up to 100 further patterns that did the same at the same time
- * @param change null unless it is a part of an incident
+ * @param toMs the exclusive end time
+ * @param score the evidence relative to the sensitivity's threshold; at least 1
+ * @param explanation describes the threshold and its derivation
+ * @param recordId an example record, or for a silence a preceding record; null from {@link RecentAnomalyDetector}
+ * @param level the highest log level of the pattern or source
+ * @param relatedPatternIds up to 100 other patterns with the same anomaly at the same time
+ * @param change null unless the finding belongs to an incident
  */
 public record AnomalyFinding(
         Kind kind,
@@ -35,13 +36,13 @@ public record AnomalyFinding(
         List<String> relatedPatternIds,
         @Nullable Change change) {
     /**
-     * The place of a finding in an incident.
+     * The incident details of a finding.
      *
-     * @param incident its number; 1 is the largest
+     * @param incident the incident's rank; 1 is the largest
      * @param beganMs the start of the incident
-     * @param resolutionMs how exactly the start of the finding is known
-     * @param evidence an excerpt of its first record; for a silence, of the last one or empty
-     * @param precededBy rare records of the service just before it
+     * @param resolutionMs the precision of the finding's start time
+     * @param evidence an excerpt of the first record; for a silence, of the last record or empty
+     * @param precededBy rare records that the service logged just before the change
      */
     public record Change(
             int incident,
@@ -68,7 +69,7 @@ public record AnomalyFinding(
         STATUS,
         LATENCY;
 
-        /** The kind that includes this one. Every release knows it. */
+        /** Returns the broader kind that includes this one and that all releases understand. */
         public Kind general() {
             return switch (this) {
                 case ERROR_RATE, STATUS -> FREQUENCY;
@@ -83,7 +84,7 @@ public record AnomalyFinding(
         }
     }
 
-    /** Its kind, as a heading. */
+    /** Returns a display title for the finding's kind. */
     public String title() {
         return switch (kind) {
             case NEW_PATTERN -> "First appearance";

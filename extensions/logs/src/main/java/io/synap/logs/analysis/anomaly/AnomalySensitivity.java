@@ -11,9 +11,9 @@ public enum AnomalySensitivity implements LowerCaseEnum {
 
     /** The false positives allowed across all tests of one kind. */
     final double falsePositivesMax;
-    /** The largest share that is rare. */
+    /** The highest relative frequency that counts as rare. */
     final double rareShareMax;
-    /** The most cases that are an exception. */
+    /** The highest number of occurrences that counts as rare. */
     final int rareCountMax;
 
     AnomalySensitivity(double falsePositivesMax, double rareShareMax, int rareCountMax) {
@@ -28,12 +28,12 @@ public enum AnomalySensitivity implements LowerCaseEnum {
                 .orElseThrow(() -> ExtensionRequest.invalid("sensitivity must be low, medium or high"));
     }
 
-    /** The natural logarithm of the odds that one of so many tests must beat. */
+    /** Returns the significance threshold as natural log odds, Bonferroni-corrected for this number of tests. */
     public double logOdds(double tests) {
         return Math.log(Math.max(100, tests) / falsePositivesMax);
     }
 
-    /** The same in standard deviations. */
+    /** Returns the {@link #logOdds} threshold in standard deviations. */
     double deviations(double tests) {
         return Math.sqrt(2 * logOdds(tests));
     }

@@ -12,7 +12,7 @@ public final class AnomalyTextFormat {
 
     private AnomalyTextFormat() {}
 
-    /** Whole from 100 on, and otherwise with three digits. */
+    /** Formats to three significant digits, or as an integer from 100 upwards. */
     public static String number(double value) {
         return Math.abs(value) >= 100
                 ? Long.toString(Math.round(value))
@@ -27,7 +27,7 @@ public final class AnomalyTextFormat {
         return number(millis / (double) UNIT_MILLIS[unit]) + UNITS[unit];
     }
 
-    /** A text of a log at the length that explanations have for it. */
+    /** Abridges log text for use in an explanation. */
     public static String abridge(String text) {
         return TextTruncation.abridge(text, CHARS_MAX);
     }

@@ -11,13 +11,13 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time windows in which counts are compared. Immutable.
+ * The fixed-width time windows in which record counts are compared. Immutable.
  *
- * @param endMillis the end of what is known, in the last window or later
+ * @param endMillis the end of the observed period, in or after the last window
  */
 record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long endMillis, ZoneId zone) {
     static final long DAY_MILLIS = 86_400_000;
-    /** Each divides the next. */
+    /** The supported window widths. Each divides the next. */
     static final List<Long> WIDTHS_MILLIS = LongStream.of(
                     1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 86_400)
             .mapToObj(seconds -> seconds * 1000)
@@ -25,13 +25,13 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
 
     private static final int COUNT_MAX = 4100;
     private static final int TARGET_COUNT = 400;
-    /** So many of the records at each end can have a wrong time. */
+    /** The fraction of records at each end of the range that may have outlier timestamps. */
     private static final double STRAY_FRACTION = 0.01;
 
     /**
-     * Covers the records, without those few that are far from all others. There must be one.
+     * Chooses windows that cover the records, excluding timestamp outliers. Requires at least one record.
      *
-     * @param completeFromMillis earlier counts lack the records of a source
+     * @param completeFromMillis counts before this time lack the records of a source
      */
     static AnomalyTimeWindows of(
             TimeBucketCounts counts,
@@ -56,7 +56,7 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         }
         long first = inRange.getFirst().firstMillis;
         long end = inRange.getLast().lastMillis + 1;
-        // If the records were received in the order of their times, only a few are earlier.
+        // Tolerate a small overlap, which also occurs when records were ingested in time order.
         if (completeFromMillis > first + (end - first) / 20) {
             limitsReached.add("A source was read only in part, so earlier times were not examined for frequency and silence.");
             first = Math.min(completeFromMillis, end - 1);
@@ -88,7 +88,7 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         return buckets.get(next);
     }
 
-    /** About ten times as wide, or a day. */
+    /** Returns windows that are about ten times as wide, up to one day. */
     AnomalyTimeWindows wider() {
         long width = WIDTHS_MILLIS.stream()
                 .filter(candidate -> candidate >= 8 * widthMillis)
@@ -103,7 +103,10 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         return startMillis + window * widthMillis;
     }
 
-    /** The number of each window in local time, so that a day has the same ones also after the clocks were changed. */
+    /**
+     * Returns each window's number in local time, so that daily seasonality stays aligned across daylight saving
+     * changes.
+     */
     long[] localWindowNumbers() {
         return LongStream.range(0, count)
                 .map(window -> start((int) window))
@@ -117,7 +120,7 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
                 .toArray();
     }
 
-    /** The records in each window. */
+    /** Merges the source buckets into one bucket per window. */
     LogCountBucket[] buckets(@Nullable Map<Long, LogCountBucket> sourceBuckets) {
         LogCountBucket[] buckets = new LogCountBucket[count];
         Arrays.setAll(buckets, window -> new LogCountBucket());

@@ -9,25 +9,28 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** The role of a change in root cause ranking. A failure that names its reason outranks one that only reports another's. */
+/**
+ * The role of a change in root cause ranking. A failure that states its cause outranks one that only relays another
+ * service's failure.
+ */
 enum CausalRole {
-    /** A full disk, no memory, a crash. */
+    /** A fatal fault, such as a full disk, out of memory or a crash. */
     FATAL_FAULT(6),
     STOP(5),
     KILL(5),
-    /** A classification rule names its cause. */
+    /** A failure whose cause a classification rule identifies. */
     NAMED_FAULT(5),
     /** A slow query or a lock wait. It exhausts pools and causes timeouts. */
     SLOW_OPERATION(4.6),
     EXHAUSTION(4.2),
     ERROR(4),
-    /** A supervisor reports an exit code. The program itself can tell why. */
+    /** A supervisor reports a nonzero exit code. The program's own log is more likely to show the cause. */
     FAILED_EXIT(3.5),
-    /** A deployment, or a change of settings or of a schema. */
+    /** A deployment, configuration change or schema migration. */
     RECONFIGURATION(3.4),
     WARNING(3.2),
     START(2.4),
-    /** A client has left, or has asked for something that does not exist. */
+    /** A client disconnected or requested a nonexistent resource. */
     CLIENT_ERROR(3),
     /** A call to another service has failed. */
     FAILED_CALL(3),
@@ -37,7 +40,7 @@ enum CausalRole {
     RELAYED_FAILURE(2),
     MISSING_MESSAGE(1.6),
     FAILED_REQUESTS(1.5),
-    /** It reports no failure of the service. */
+    /** A message that reports no failure. */
     ROUTINE(2.4);
 
     private static final Pattern STOPS = wholeWordPattern(
@@ -49,7 +52,7 @@ enum CausalRole {
                     + " (?:up|on|release|server|service|version|v?\\d+\\.\\d)|(?:server|service|worker|application|is)"
                     + " start(?:ing|ed)|(?:started|ready|up) .{0,40}on port|startup complete|resuming normal");
     private static final Pattern KILLS = wholeWordPattern("sigkill|signal:? 9|killed|(?:code|status)[ =:]*137");
-    /** 130 and 143 follow SIGINT and SIGTERM. */
+    /** Matches nonzero exit codes, except 130 (SIGINT) and 143 (SIGTERM). */
     private static final Pattern EXITS = wholeWordPattern("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
 
     private static final Pattern CHANGES = wholeWordPattern(
@@ -91,7 +94,7 @@ enum CausalRole {
         LoggedException exception = message.exception;
         String text = message.message + (exception == null ? "" : " " + exception.headline());
         boolean isError = message.level.compareTo(LogEntryLevel.ERROR) >= 0;
-        // Many programs report failures at the level info, so there the words decide.
+        // Many programs log failures at INFO, so classify those by message text alone.
         LogEntryLevel level = message.level == LogEntryLevel.INFO ? LogEntryLevel.UNKNOWN : message.level;
         PatternClassification classification = classifier.classify(
                 List.of(message.patternId), text, (isError ? LogEntryLevel.ERROR : level).text(), message.total.text);
@@ -105,7 +108,7 @@ enum CausalRole {
         if (isError ? !classification.reportsError() : HARMLESS.matcher(text).find()) {
             return ROUTINE;
         }
-        // Other critical messages say that a program has ended, and not why.
+        // Require a critical rule match. Other critical messages report an exit without its cause.
         if (classification.severity() == LogErrorSeverity.CRITICAL
                 && !rules.isEmpty()
                 && rules.getFirst().severity() == LogErrorSeverity.CRITICAL) {
@@ -116,7 +119,7 @@ enum CausalRole {
         }
         boolean namesCause =
                 !rules.isEmpty() && rules.getFirst().weight() >= CAUSE_WEIGHT && !CALL_RULES.contains(rule);
-        // The first word of such a message can look like a logger.
+        // Include the logger, because the first word of a lifecycle message can be parsed as one.
         CausalRole lifecycle =
                 exception == null && !namesCause ? ofLifecycle(message.logger + " " + text, isError) : ROUTINE;
         if (lifecycle != ROUTINE) {

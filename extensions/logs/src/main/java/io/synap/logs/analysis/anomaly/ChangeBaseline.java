@@ -16,17 +16,17 @@ import java.util.stream.Collectors;
 
 /** The baseline of all change detectors in one evaluation: the observed time, the traffic, and the restarts. Confined to one thread. */
 final class ChangeBaseline {
-    /** A service that is back after this time had no outage. */
+    /** Downtime up to this length counts as a restart, not as an outage. */
     static final long RESTART_MILLIS_MAX = 30_000;
 
     static final long SETTLING_MILLIS = 5000;
-    /** More starts of a service within five minutes of one are a crash loop. */
+    /** More starts than this within five minutes of a start count as a crash loop. */
     private static final int RESTARTS_MAX = 3;
 
     private static final long CRASH_LOOP_WINDOW_MILLIS = 300_000;
-    /** So many records at each end can have a wrong time. */
+    /** The number of records at each end of the range that may have outlier timestamps. */
     private static final int STRAY_RECORDS = 5;
-    /** So many failures count however briefly they came. */
+    /** A rise with this many records is reported regardless of its duration. */
     private static final int MASSIVE_RECORDS = 500;
 
     private static final double BURSTS_MIN = 3.5;
@@ -42,10 +42,10 @@ final class ChangeBaseline {
 
     private final PatternClassifier classifier;
     private final Map<SignalSeries, CausalRole> roles = new HashMap<>();
-    /** The end of each restart by its start. They do not overlap. */
+    /** The non-overlapping restart intervals, as a map from start time to end time. */
     private final TreeMap<Long, Long> restarts = new TreeMap<>();
 
-    /** @param signals with at least one record */
+    /** @param signals must contain at least one record */
     ChangeBaseline(
             ServiceSignals signals,
             PatternLookup patternLookup,
@@ -64,7 +64,7 @@ final class ChangeBaseline {
             services.forEach(service -> findRestarts(service, detected));
             detected.forEach(
                     (from, to) -> restarts.merge(isWithinRestart(from, from) ? restarts.lastKey() : from, to, Math::max));
-            // Otherwise the starts of many programs, as in a rollout, would hide an outage of any length.
+            // Drop long merged intervals, so that a rollout's consecutive restarts cannot mask an outage.
             restarts.entrySet().removeIf(restart -> restart.getValue() - restart.getKey() > 3 * RESTART_MILLIS_MAX);
         }
     }
@@ -89,7 +89,7 @@ final class ChangeBaseline {
         SignalTimeline crashes = SignalSeries.union(service.seriesOf(Signal.MESSAGE).stream()
                 .filter(series -> role(series).isCrash())
                 .toList());
-        // A supervisor starts several programs with one pattern.
+        // Group by message text, because a supervisor logs the starts of different programs with one pattern.
         Map<String, List<Bucket>> byProgram = service.seriesOf(Signal.MESSAGE).stream()
                 .filter(message -> role(message) == CausalRole.START)
                 .flatMap(message -> message.timeline().buckets.stream())
@@ -151,7 +151,7 @@ final class ChangeBaseline {
         return detected;
     }
 
-    /** With the adjacent records that a restart has excused, or that the baseline does not explain. */
+    /** Extends a rise with adjacent records that were attributed to a restart or that the baseline does not explain. */
     private Rise extended(Rise rise, SignalTimeline events) {
         double gapMillisMax = Math.max(SETTLING_MILLIS, 5 * rise.events().typicalPauseMillis());
         long from = rise.from();
@@ -171,14 +171,17 @@ final class ChangeBaseline {
         return new Rise(events.slice(from, to), isNew ? 0 : rise.expected(), rise.evidence());
     }
 
-    /** A longer log has more intervals that can stand out by chance. */
+    /** Returns the significance threshold. It grows with the log's length, because more intervals are tested. */
     double evidenceMin() {
         double steps = allRecords.buckets.size();
         return options.sensitivity()
                 .logOdds(steps * Math.max(1, Math.pow(steps / SHORT_LOG_STEPS, 2)) * services.size());
     }
 
-    /** An error log is empty until something fails, so its baseline starts with the other logs. */
+    /**
+     * Returns the start of a service's baseline. An error-only log is empty until a failure, so it uses the global
+     * start.
+     */
     long startOf(ServiceSignals.Service service) {
         SignalTimeline serviceRecords = service.timeline(Signal.ALL, "");
         return Math.max(

@@ -11,15 +11,18 @@ import java.util.List;
 
 /** Finds the errors and warnings of a service that are new or more frequent than before, and crash loops. Confined to one thread. */
 final class ErrorChangeDetector {
-    /** A cause is sought so long before and after the start of an incident. */
+    /** How far around the onset of an incident to search for its cause. */
     static final long LEAD_MILLIS = 30_000;
-    /** A steady error that is rare can be missing from a shorter start of a log. */
+    /**
+     * The largest trailing fraction of the log that a new error may span. A rare, steady error can miss a shorter
+     * prefix by chance.
+     */
     private static final double LATE_SHARE_MAX = 0.6;
-    /** So many records of a new error count however briefly they came. */
+    /** A new error with this many records is reported regardless of its duration. */
     private static final int BURST_RECORDS = 30;
-    /** After so many routine records, a new error is hardly the last one by chance. */
+    /** The number of routine records after which an error that ends a file is significant. */
     private static final int ROUTINE_RECORDS_MIN = 100;
-    /** A message that comes so often is near the start of an incident by chance. */
+    /** A message that recurs within this interval can coincide with an incident by chance. */
     private static final double STEADY_PAUSE_MILLIS_MAX = 300_000;
 
     private final ChangeBaseline baseline;
@@ -48,7 +51,7 @@ final class ErrorChangeDetector {
                                 >= service.timeline(Signal.ERRORS, "").count();
             }
         }
-        // Many different errors can each be too rare.
+        // Also test the total error rate, because each individual error may be too rare.
         for (SignalSeries errors : hasMostlyBenignErrors ? List.<SignalSeries>of() : service.seriesOf(Signal.ERRORS)) {
             for (Rise rise : baseline.rises(errors.timeline(), startMillis, traffic, false)) {
                 SignalChange change = newChange(errors, CausalRole.RELAYED_FAILURE, rise);
@@ -70,7 +73,7 @@ final class ErrorChangeDetector {
         for (Rise rise : baseline.rises(events, startMillis, traffic, false)) {
             SignalChange change = newChange(series, role, rise);
             change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.persists(rise);
-            // In a log that consists of bursts, one more burst of an info message says nothing.
+            // In a bursty log, another burst of an INFO message is not significant.
             if (series.level != LogEntryLevel.INFO || baseline.isContinuous(rise)) {
                 changes.add(change);
             }
@@ -82,7 +85,10 @@ final class ErrorChangeDetector {
         return changes;
     }
 
-    /** A fatal fault counts at once, a crash or the failure of a scheduled job at the third time. */
+    /**
+     * Whether a low-volume failure is reportable: a fatal fault on its first occurrence, a crash or scheduled job
+     * failure on its third.
+     */
     private boolean isRareButNew(SignalSeries series, CausalRole role, SignalTimeline events) {
         double errorFreeMillis = (double) (events.first() - startMillis);
         if (errorFreeMillis < Math.max(RateRiseScan.BASELINE_MILLIS_MIN, 3 * events.typicalPauseMillis())) {
@@ -103,7 +109,7 @@ final class ErrorChangeDetector {
                 && events.last() - events.first() >= RateRiseScan.SUSTAINED_MILLIS) {
             return true;
         }
-        // The chance that a steady error has all its bursts so late.
+        // Estimate the probability that all bursts of a steady error fall this late in the log.
         double lateShare = Math.max(
                 1 - errorFreeMillis / (double) (baseline.allRecords.last() + 1 - startMillis),
                 baseline.routineRecords.count() == 0
@@ -124,7 +130,7 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
                 && routine.last() <= error.total.first();
     }
 
-    /** The messages around the start of an incident that the service rarely has. Alone, none of them is a finding. */
+    /** Returns the service's rare messages near an incident's onset. They never start an incident themselves. */
     List<SignalChange> rareMessagesAround(long onsetMillis, long endMillis) {
         List<SignalChange> changes = new ArrayList<>();
         long from = Math.max(onsetMillis - LEAD_MILLIS, baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS);
@@ -157,7 +163,10 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
         return changes;
     }
 
-    /** Whether single records are of a message that stays frequent after the incident, or that earlier starts had too. */
+    /**
+     * Whether one or two records are coincidental: the message stays frequent after the incident, or also accompanied
+     * earlier startups.
+     */
     private boolean isIncidental(SignalSeries series, SignalTimeline nearOnset, long endMillis) {
         CausalRole role = baseline.role(series);
         if (nearOnset.count() > 2 || role.isCrash() || role == CausalRole.STOP || role == CausalRole.RECONFIGURATION) {
@@ -177,7 +186,10 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
                                 > 0);
     }
 
-    /** A restart explains its own stop and the failed calls of clients. Any other failure can be why it has not succeeded. */
+    /**
+     * Returns the records that no restart explains. A restart explains its own shutdown and failed client calls, but
+     * other failures may be why it did not succeed.
+     */
     private SignalTimeline candidates(SignalSeries series, CausalRole role) {
         if (role == CausalRole.STOP) {
             SignalTimeline starts = baseline.messages(service, CausalRole.START);

@@ -25,7 +25,9 @@ import java.util.stream.Stream;
 final class IncidentDetector {
     private static final int INCIDENTS_MAX = 50;
     private static final int CHANGES_MAX = 100;
-    /** A change that begins so long after the one before it starts another incident, also if the first goes on. */
+    /**
+     * A change that begins this long after the previous one starts a separate incident, even if the first is ongoing.
+     */
     private static final long SPREAD_MILLIS = 900_000;
 
     private static final int CONTEXT_LINES_MAX = 3;
@@ -42,7 +44,7 @@ final class IncidentDetector {
         this.baseline = baseline;
     }
 
-    /** Those that reach into the examined range, the largest first. Call it once. */
+    /** Returns the incidents that overlap the examined range, largest first. Call only once. */
     List<LogIncident> incidents(Progress progress, Set<String> limitsReached) {
         List<SignalChange> allChanges = new ArrayList<>();
         for (ServiceSignals.Service service : baseline.services) {
@@ -84,7 +86,10 @@ final class IncidentDetector {
                 .toList();
     }
 
-    /** Until when a later change belongs to the same incident. One with little evidence can be chance. */
+    /**
+     * Returns the latest time at which another change can join this change's incident. Weak evidence gives a shorter
+     * deadline.
+     */
     private static long joinDeadlineMillis(SignalChange change) {
         boolean isCertain = change.measure.score() > 1 || change.role.isCrash();
         return change.fromMillis
@@ -113,7 +118,9 @@ final class IncidentDetector {
         return changes.stream().mapToLong(change -> change.toMillis).max().orElseThrow();
     }
 
-    /** A silence, or a rise of a steady signal, can seem to begin before its cause. */
+    /**
+     * Returns the latest plausible start. A silence or a rise of a steady signal can appear to begin before its cause.
+     */
     private static long latestStart(SignalChange change) {
         return change.fromMillis
                 + (change.kind == Kind.SILENCE && !change.isPeriodic
@@ -133,7 +140,7 @@ final class IncidentDetector {
                 .forEach(changes::add);
         weak.removeAll(changes);
         for (ErrorChangeDetector detector : errorDetectors) {
-            // The rare messages of a service, such as the lines of a shutdown, are one finding.
+            // Merge a service's rare messages, such as its shutdown lines, into one finding.
             List<SignalChange> rare = detector.rareMessagesAround(onset, end).stream()
                     .filter(candidate ->
                             !isIgnored(candidate) && changes.stream().noneMatch(other -> other.series == candidate.series))
@@ -161,7 +168,7 @@ final class IncidentDetector {
         return new LogIncident(began, end, findings);
     }
 
-    /** While most routine records are missing, the first silence stands for those that begin and end with it. */
+    /** During a global pause in logging, merges the concurrent silences into the highest-ranked one. */
     private void mergePauses(List<SignalChange> ranked) {
         for (SignalChange pause : ranked.stream().filter(this::isGlobalPause).toList()) {
             List<SignalChange> parts = ranked.stream()
@@ -199,7 +206,9 @@ final class IncidentDetector {
                                 / (double) (change.fromMillis - baseline.startMillis);
     }
 
-    /** A further change of the same service or role adds less, so the first few show different explanations. */
+    /**
+     * Ranks greedily by weight and penalizes similarity to higher-ranked changes, so that the top results are diverse.
+     */
     private List<SignalChange> ranked(List<SignalChange> changes, long onset) {
         Map<SignalChange, Double> weights = new LinkedHashMap<>();
         changes.forEach(candidate -> weights.put(candidate, weight(candidate, onset, changes)));
@@ -225,7 +234,10 @@ final class IncidentDetector {
         return (one.service == other.service ? 0.5 : 0) + (one.role == other.role ? 0.7 : 0) + (isSameError ? 1.5 : 0);
     }
 
-    /** A few records can be there by chance, the more so the further they are from the start. The last ones of a service are not. */
+    /**
+     * Penalizes sparse records by their distance from the onset. A service's last records before it goes silent are
+     * exempt.
+     */
     private static double coincidencePenalty(SignalChange change, long onset, List<SignalChange> allChanges) {
         long until =
                 Math.max(change.toMillis + ErrorChangeDetector.LEAD_MILLIS, end(allChanges) - ErrorChangeDetector.LEAD_MILLIS);
@@ -256,7 +268,7 @@ final class IncidentDetector {
                         .min()
                         .orElse(onset)
                 : onset;
-        // The order of two changes counts only as far as their timestamps and rates resolve it.
+        // Penalize a late start only beyond the uncertainty from timestamp resolution and message rate.
         double delayMillis = (double) (change.fromMillis - first - change.resolutionMillis()) - 2 * change.pauseMillis;
         weight -= Math.clamp(delayMillis / ErrorChangeDetector.LEAD_MILLIS, 0, 1.5);
         weight += change.kind == Kind.LATENCY ? 0 : Math.min(0.3, Math.log(change.measure.score()) / 5);
@@ -271,7 +283,7 @@ final class IncidentDetector {
                     + (allChanges.stream().anyMatch(other -> blames(other, change)) ? 0.6 : 0);
         }
         if (change.kind == Kind.LATENCY) {
-            // Callers add their own time, so the factor is greatest where the delay arises.
+            // Callers add their own latency, so the relative slowdown is greatest at the origin.
             weight +=
                     Math.min(0.6, Math.log(change.measure.observed() / Math.max(0.1, change.measure.expected())) / 15);
         }
@@ -280,7 +292,7 @@ final class IncidentDetector {
                         .anyMatch(other -> other.service == change.service
                                 && other.startsIncident
                                 && other.role == CausalRole.FAILED_CALL)) {
-            // The service waits for another one.
+            // The service is blocked on a dependency, so this change is a symptom.
             weight -= 1;
         }
         return weight - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other)) ? 0.6 : 0);
@@ -291,7 +303,7 @@ final class IncidentDetector {
                 && change.service.series.containsKey(SignalSeries.Key.of(Signal.REQUESTS, ""));
     }
 
-    /** Whether a failed call names the service of the other change or its port, or times out since that server is silent. */
+    /** Whether a failed call mentions the other change's service or port, or times out while that service is silent. */
     private boolean blames(SignalChange call, SignalChange other) {
         return (call.role == CausalRole.FAILED_CALL || call.role == CausalRole.RELAYED_FAILURE)
                 && call.service != other.service
@@ -329,7 +341,7 @@ final class IncidentDetector {
                 .collect(Collectors.joining("|", "(?i)(?<![^/]/)\\b(?:", ")\\b")));
     }
 
-    /** The rare records of its service just before it, such as those of a deployment. */
+    /** Returns the rare lines that the service logged just before the change, such as deployment messages. */
     private List<String> precedingLines(SignalChange change) {
         long from = change.fromMillis - ErrorChangeDetector.LEAD_MILLIS;
         return change.service.seriesOf(Signal.MESSAGE).stream()

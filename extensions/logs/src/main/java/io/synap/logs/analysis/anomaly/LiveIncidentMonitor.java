@@ -28,15 +28,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Follows the records of projects and finds their present incidents. It reads each record once, and its counts are a cache: after a
- * restart, a failover or an eviction it reads the last day again, the newest records first. Thread-safe; its callers may wait.
+ * Tails the log records of projects and detects current incidents, reading each record once. The counts are only a
+ * cache: after a restart, failover or eviction, the last day is read again, newest first. Thread-safe; calls may block.
  */
 public final class LiveIncidentMonitor {
     private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 12;
     private static final int PROJECT_BYTES_MIN = 10_000;
     private static final int SERIES_MAX = 1500;
     private static final long HOUR_MILLIS = 3_600_000;
-    /** It includes the same time a day earlier. */
+    /** Long enough to include the same time on the previous day. */
     private static final long HISTORY_MILLIS = 26 * HOUR_MILLIS;
 
     private static final long MINUTE_MILLIS = 60_000;
@@ -44,9 +44,9 @@ public final class LiveIncidentMonitor {
     private static final int PAGE_EVENTS = 16;
 
     /**
-     * @param incidents those of the last two hours
-     * @param others the findings on pattern counts in the window, without those of restarts
-     * @param isComplete false while records are still to be read, so that an incident can be missing
+     * @param incidents the incidents of the last two hours
+     * @param others the pattern count findings in the window, excluding those caused by restarts
+     * @param isComplete false while records remain unread, so that incidents may be missing
      */
     public record Result(List<LogIncident> incidents, List<AnomalyFinding> others, boolean isComplete) {}
 
@@ -54,20 +54,20 @@ public final class LiveIncidentMonitor {
 
     private final LogProjectStore store;
     private final Duration readTimeMax;
-    /** Guarded by this. The least recently used comes first. */
+    /** An LRU cache, guarded by this. */
     private final Map<Key, Reader> readers = new LinkedHashMap<>(16, 0.75f, true);
 
     public LiveIncidentMonitor(LogProjectStore store) {
         this(store, STEP_TIME_MAX);
     }
 
-    /** @param readTimeMax for one evaluation */
+    /** @param readTimeMax the time budget for reading records in one evaluation */
     public LiveIncidentMonitor(LogProjectStore store, Duration readTimeMax) {
         this.store = store;
         this.readTimeMax = readTimeMax;
     }
 
-    /** While it is behind the newest records, it has only the findings on stored pattern counts. */
+    /** Evaluates a project. Until the reader has caught up, the result has only findings from stored pattern counts. */
     public Result evaluate(String project, Duration window, AnomalySensitivity sensitivity) {
         Key key = new Key(
                 project,
@@ -92,12 +92,15 @@ public final class LiveIncidentMonitor {
         return reader;
     }
 
-    /** The counts of one project, guarded by itself. */
+    /** The cached signals of one project, guarded by the reader's own monitor. */
     private final class Reader {
         volatile long bytes = PROJECT_BYTES_MIN;
 
         private final ServiceSignals signals = new ServiceSignals(SERIES_MAX, 0, new HashSet<>());
-        /** The next offsets to read forwards and backwards; -1 before the first reading, and after the oldest record. */
+        /**
+         * The next offsets for tailing and for backfilling. Both start at -1, and the backward offset returns to -1
+         * when the backfill ends.
+         */
         private long forwardOffset = -1;
 
         private long backwardOffset = -1;
@@ -128,7 +131,7 @@ public final class LiveIncidentMonitor {
                     backwardOffset < 0 && limits.isEmpty());
         }
 
-        /** Returns whether it has reached the newest record. */
+        /** Reads new records, then backfills older ones. Returns whether it has caught up with the newest record. */
         private boolean read(LogProjectRooms rooms, PatternLookup patternLookup, long now) {
             LogRecordQuery query = new LogRecordQuery(
                     store,

@@ -8,7 +8,7 @@ final class LogCountBucket {
     long count;
     long firstMillis = Long.MAX_VALUE;
     long lastMillis = Long.MIN_VALUE;
-    /** The records of an event share this text. */
+    /** The batch id of the example record. All records of an event share this string. */
     private String batch = "";
 
     private int index;
@@ -26,7 +26,7 @@ final class LogCountBucket {
         return this;
     }
 
-    /** Counts records of which only the times are known. */
+    /** Adds a record count without an example record. */
     void add(long records, long first, long last) {
         add(records, first, last, "", 0);
     }

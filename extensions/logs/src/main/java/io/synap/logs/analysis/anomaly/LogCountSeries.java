@@ -8,23 +8,23 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The records of one pattern, one source or a whole project over time. Confined to one thread. */
+/** A time series of record counts for one pattern, one source or a whole project. Confined to one thread. */
 final class LogCountSeries {
-    /** The numbers of a finding. */
+    /** The score and the compared values of a finding. */
     record Measure(double score, double observed, double expected, double threshold) {}
 
-    /** Empty for a project. */
+    /** The pattern or source id, or empty for a project. */
     final String id;
 
-    /** Null unless it is a pattern. */
+    /** The pattern's template, or null for a source or project. */
     final @Nullable String template;
 
     final LogCountBucket total = new LogCountBucket();
     LogEntryLevel level = LogEntryLevel.UNKNOWN;
-    /** The source of all records of a pattern; null if they have several. */
+    /** The pattern's only source, or null if it has several. */
     @Nullable
     LogCountSeries source;
-    /** By time divided by the step of {@link TimeBucketCounts}; null if the counts over time are not kept. */
+    /** Keyed by time divided by the bucket width of {@link TimeBucketCounts}. Null if only the total is tracked. */
     @Nullable
     Map<Long, LogCountBucket> buckets = new HashMap<>(2);
 
@@ -41,7 +41,7 @@ final class LogCountSeries {
         return level.compareTo(LogEntryLevel.ERROR) >= 0;
     }
 
-    /** A file ends without falling silent. */
+    /** Whether the source is an uploaded file, whose end is not a silence. */
     boolean isFile() {
         return !isPattern() && UploadedFileIds.matches(id);
     }

@@ -3,17 +3,13 @@ package io.synap.logs.analysis.anomaly;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import java.util.List;
 
-/**
- * Changes that began together. Immutable.
- *
- * @param findings the probable cause first; not empty
- */
+/** A group of changes that began together. Immutable. @param findings never empty, with the probable cause first */
 public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> findings) {
     private static final long ONSET_MILLIS = 120_000;
-    /** After this time, other things can happen during an incident. */
+    /** Anomalies that start later than this into an incident may be unrelated to it. */
     private static final long EXCLUSIVE_MILLIS = 3_600_000;
 
-    /** Whether a finding on pattern counts in windows of this width only repeats the incident. */
+    /** Whether a pattern count finding, detected in windows of this width, is a duplicate of this incident. */
     public boolean explains(AnomalyFinding other, long windowMillis) {
         long margin = Math.max(windowMillis, ErrorChangeDetector.LEAD_MILLIS);
         if (!other.overlaps(fromMillis - margin, toMillis + margin)) {
@@ -27,7 +23,7 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
                 || other.fromMs() <= fromMillis + margin + (isNewError ? ONSET_MILLIS : EXCLUSIVE_MILLIS);
     }
 
-    /** Whether it lasts until the last record. */
+    /** Whether the incident continues up to the last record. */
     public boolean isOngoing() {
         return findings.stream()
                 .anyMatch(finding -> finding.change() != null && finding.change().ongoing());

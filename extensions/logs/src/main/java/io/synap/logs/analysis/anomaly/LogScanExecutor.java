@@ -24,17 +24,17 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class LogScanExecutor {
-    /** Calculates an answer. */
+    /** Computes the response of a scan command. */
     public interface Calculation {
-        /** @param timeout that it may take */
+        /** @param timeout the time budget for the calculation */
         ObjectNode run(ExtensionRequest request, Duration timeout);
     }
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(15);
-    /** They wait on threads that other reads need too. */
+    /** Limits running and waiting requests, because they block threads shared with other reads. */
     private static final int REQUESTS_MAX = 3;
 
-    /** About 25,000 with the default heap. */
+    /** The pattern count above which a project is large; about 25,000 with the default heap. */
     private static final long MANY_PATTERNS = Runtime.getRuntime().maxMemory() / 10_000;
 
     private final Semaphore admissionPermits = new Semaphore(REQUESTS_MAX);
@@ -47,9 +47,9 @@ public final class LogScanExecutor {
     }
 
     /**
-     * Runs a calculation or an analysis. The heap has capacity for only one over a project with many patterns.
+     * Runs a calculation or analysis. Only one may run on large projects at a time, to bound heap usage.
      *
-     * @throws SynapException OVERLOADED, if another such one does not end within this time; PROJECT_NOT_FOUND
+     * @throws SynapException OVERLOADED if no permit is available within {@code waitTimeout}; PROJECT_NOT_FOUND
      */
     public <T> T runWithinHeapLimit(String project, Duration waitTimeout, Supplier<T> work) {
         return store.rooms(project).checkpoint().patterns() > MANY_PATTERNS

@@ -10,16 +10,16 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Finds patterns that appear for the first time, when that has become rare. At the start of a log every pattern is new, and some
- * logs never stop bringing new ones. Stateless.
+ * Reports the first occurrence of a pattern, but only once new patterns have become rare. At the start of a log every
+ * pattern is new, and some logs keep producing them. Stateless.
  */
 final class NewPatternDetector {
-    /** This share of the records only teaches, unless a range names what is examined. */
+    /** The leading fraction of records used only for warm-up, unless the request has an explicit range. */
     private static final double WARM_UP_FRACTION = 0.1;
 
     private static final int RECORDS_MIN = 30;
 
-    /** The wait for the first record of a pattern is at most so many of its later pauses. */
+    /** A recurring pattern is not new if it first appears within this many of its average gaps. */
     private static final int LATE_PAUSES = 6;
 
     private NewPatternDetector() {}
@@ -36,7 +36,7 @@ final class NewPatternDetector {
         long records = buckets.stream().mapToLong(bucket -> bucket.count).sum();
         boolean hasRange = options.fromMillis() > buckets.getFirst().firstMillis;
         double warmUpRecords = Math.max(RECORDS_MIN, hasRange ? 0 : WARM_UP_FRACTION * (double) records);
-        // How many records came before the step in which each pattern appeared.
+        // For each pattern, the number of records before the bucket in which it first appeared.
         long[] recordsBefore = new long[patterns.size()];
         List<AnomalyFinding> findings = new ArrayList<>();
         long recordsSeen = 0;
@@ -49,7 +49,7 @@ final class NewPatternDetector {
             while (recordsBefore[halfwayIndex] < recordsSeen / 2) {
                 halfwayIndex++;
             }
-            // Patterns that appear together are one event, and do not make each other usual.
+            // Patterns that appear in the same window do not count toward each other's baseline.
             while (earlierPatterns < i && patterns.get(earlierPatterns).total.firstMillis < pattern.total.firstMillis - widthMillis) {
                 earlierPatterns++;
             }
@@ -84,7 +84,7 @@ final class NewPatternDetector {
                 / sensitivity.rareShareMax;
     }
 
-    /** The records until the first pause of a window. */
+    /** Returns the pattern's records up to the first gap longer than one window. */
     private static LogCountBucket firstBurst(LogCountSeries pattern, long widthMillis) {
         LogCountBucket burst = new LogCountBucket();
         List<LogCountBucket> buckets = pattern.buckets == null

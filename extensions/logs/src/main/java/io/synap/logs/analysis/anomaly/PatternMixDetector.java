@@ -61,7 +61,7 @@ final class PatternMixDetector {
             distances[window] = Math.max(
                     0, 2 * (logRatios[window] - records[window] * Math.log(records[window] / expected[window])));
         }
-        // The cube root of such a statistic is nearly normal.
+        // The cube root of a chi-squared statistic is approximately normal (Wilson-Hilferty transformation).
         double[] roots = Arrays.stream(busyWindows)
                 .mapToDouble(window -> Math.cbrt(distances[window]))
                 .toArray();

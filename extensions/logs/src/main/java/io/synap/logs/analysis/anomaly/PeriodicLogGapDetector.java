@@ -8,21 +8,21 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Finds the missed runs of a periodic event, such as a daily backup. Its count alone is too small to be missed.
+ * Detects missed runs of a periodic event, such as a daily backup, whose volume is too low for rate-based detection.
  * Stateless.
  */
 final class PeriodicLogGapDetector {
     private static final int RUNS_MIN = 6;
-    /** Such a share of the pauses differs from the interval by at most a tenth. */
+    /** The minimum fraction of gaps that must be within 10 % of the median interval. */
     private static final double REGULAR_FRACTION_MIN = 0.75;
-    /** A run is missing after so many intervals. */
+    /** A run is overdue after this many intervals. */
     private static final double OVERDUE_INTERVALS = 1.25;
-    /** A restart or a busy machine can delay a timer by less than this. */
+    /** Shorter delays are ignored, because a restart or a busy machine can cause them. */
     private static final double DELAY_MILLIS_MIN = 90_000;
 
     private PeriodicLogGapDetector() {}
 
-    /** @param sourceCounts the counts of its source; nothing is missed after their end */
+    /** @param sourceCounts the per-window counts of the pattern's source; no run is expected after a file has ended */
     static List<AnomalyFinding> missedRuns(
             LogCountSeries series, LogCountBucket[] buckets, double[] sourceCounts, AnomalyTimeWindows windows) {
         List<LogCountBucket> runs = IntStream.range(0, buckets.length)

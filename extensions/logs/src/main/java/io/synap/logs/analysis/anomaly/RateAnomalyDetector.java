@@ -20,10 +20,10 @@ final class RateAnomalyDetector {
     private static final int SERIES_MAX = 1000;
     static final int RECORDS_MIN = 4;
     private static final int WINDOWS_MIN = 8;
-    /** A silence is so many times longer than the usual pauses. */
+    /** A gap must exceed the usual long gap by this factor to count as a silence. */
     private static final double PAUSE_FACTOR = 3;
 
-    /** A pause that is so many times longer is no chance, however much the load varies. */
+    /** A gap that exceeds the usual long gap by this factor is significant regardless of burstiness. */
     private static final double EXTREME_PAUSE_FACTOR = 6;
 
     private final AnomalyTimeWindows windows;
@@ -62,7 +62,7 @@ final class RateAnomalyDetector {
         return Arrays.stream(buckets).mapToDouble(bucket -> (double) bucket.count).toArray();
     }
 
-    /** @param existing findings that need not be reported again in another way */
+    /** @param existing findings that are already reported and must not be duplicated */
     List<AnomalyFinding> findings(List<AnomalyFinding> existing, Progress progress) {
         List<AnomalyFinding> findings = new ArrayList<>();
         PatternMixDetector mix = new PatternMixDetector(windows);
@@ -92,7 +92,7 @@ final class RateAnomalyDetector {
         return all;
     }
 
-    /** Where the patterns without problems often come in bursts, such a burst must stand out from the others. */
+    /** Drops bursts of patterns below WARN if such bursts are common, unless they stand out in size. */
     private List<AnomalyFinding> withoutUsualBursts(List<AnomalyFinding> findings) {
         double[] peaks = findings.stream()
                 .filter(RateAnomalyDetector::isHarmlessBurst)
@@ -174,14 +174,14 @@ final class RateAnomalyDetector {
                 .anyMatch(peer -> sign * baseline.deviations(baseline.counts[window], peer + 0.5) < deviations * 0.75);
     }
 
-    /** The counts of the source of a pattern. While that is silent, the pattern is not missed. */
+    /** Returns the per-window counts of a pattern's source. A pattern is not reported as silent while its source is. */
     private double[] sourceCounts(LogCountSeries series) {
         return series.source == null
                 ? totalCounts
                 : countsBySource.computeIfAbsent(series.source, source -> counts(windows.buckets(source.buckets)));
     }
 
-    /** The third longest one, and at least half a window. */
+    /** Returns the third-longest gap, but at least half a window. */
     private double longPauseMillis(LogCountBucket[] buckets, int[] active) {
         long[] pauses = IntStream.range(1, active.length)
                 .mapToLong(i -> buckets[active[i]].firstMillis - buckets[active[i - 1]].lastMillis)
@@ -211,13 +211,13 @@ final class RateAnomalyDetector {
         }
         double[] sorted = missingRecords.clone();
         Arrays.sort(sorted);
-        // The longest pauses can be silences themselves.
+        // Skip the longest gaps, which may be silences themselves.
         double pause = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
         double extremePauseMillis = EXTREME_PAUSE_FACTOR * longPauseMillis(buckets, active);
         for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
             LogCountBucket before = buckets[active[i]];
             long end = i + 1 < active.length ? buckets[active[i + 1]].firstMillis : windows.endMillis();
-            // The clump is a guess from the variation of the load. The pauses themselves know better.
+            // The burst size is only estimated from the variance, so ignore it for an extreme gap.
             double burstSize = (double) (end - before.lastMillis) >= extremePauseMillis ? 1 : baseline.burstSize();
             double threshold = Math.max(deviations * deviations * 0.75 * burstSize, PAUSE_FACTOR * pause);
             if (missingRecords[i] >= threshold && isReportableSilence(series, i + 1 == active.length, active, buckets.length)) {
@@ -239,7 +239,7 @@ final class RateAnomalyDetector {
         }
     }
 
-    /** A pattern that ends after a short life belonged to a phase, such as a start. An error that stops is good news. */
+    /** Excludes errors that stop, and short-lived patterns that end with a phase such as startup. */
     private static boolean isReportableSilence(LogCountSeries series, boolean isEnd, int[] active, int windowCount) {
         int lifetimeWindows = active[active.length - 1] - active[0] + 1;
         return !series.isPattern() || (!series.isError() && (!isEnd || lifetimeWindows * 3 >= windowCount));

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Finds the intervals in which events are much more frequent than before. It is a scan statistic: the likelihood ratio of two Poisson
- * samples, the interval and all earlier time, maximized over intervals. Later time is no baseline, so a change stays one interval
- * however long it lasts. Confined to one thread.
+ * Finds intervals in which the event rate is much higher than before. Uses a scan statistic: the Poisson likelihood
+ * ratio of an interval against all earlier time, maximized over intervals. Later time is not part of the baseline, so a
+ * lasting change stays one interval. Confined to one thread.
  */
 final class RateRiseScan {
     static final double FACTOR_MIN = 3;
@@ -19,7 +19,10 @@ final class RateRiseScan {
 
     private static final int INTERVALS_MAX = 12;
 
-    /** An interval with so much less evidence can still be a part of a rise. Weaker ones stay in the baseline. */
+    /**
+     * How far below the evidence threshold an interval may be and still join a rise. Weaker intervals stay in the
+     * baseline.
+     */
     private static final double PART_ALLOWANCE = 3.5;
 
     private static final int REQUESTS_MIN = 8;
@@ -49,20 +52,23 @@ final class RateRiseScan {
     private final long startMillis;
     private final boolean isShare;
     private final int bucketCount;
-    /** For time and each kind of traffic: the exposure before each cell, and up to its end. */
+    /**
+     * The cumulative exposure at the start and end of each bucket. Dimension 0 is time; the others are the traffic
+     * series.
+     */
     private final double[][] exposureAtStart;
 
     private final double[][] exposureAtEnd;
 
-    // Before each cell, without the intervals that were found.
+    // The cumulative exposure before each bucket, excluding detected intervals.
     private final double[][] baselineExposure;
     private final double[] baselineCounts;
 
     private final int[] excludedCounts;
 
     /**
-     * @param traffic the events must rise against each of these
-     * @param isShare whether the events are a part of the traffic. Otherwise they must rise against time too
+     * @param traffic the events must rise relative to each of these series
+     * @param isShare whether the events are a subset of the traffic; if not, they must also rise per unit of time
      */
     RateRiseScan(SignalTimeline events, long startMillis, List<SignalTimeline> traffic, boolean isShare) {
         this.events = events;
@@ -93,7 +99,7 @@ final class RateRiseScan {
         }
     }
 
-    /** In the order of time, without those that the series has regularly. Call it once. */
+    /** Returns the rises in chronological order, excluding recurring ones. Call only once. */
     List<Rise> rises(double evidenceMin) {
         List<Interval> intervals = new ArrayList<>();
         for (Interval best = findBestInterval();
@@ -112,8 +118,8 @@ final class RateRiseScan {
         }
         SignalTimeline baselineEvents = new SignalTimeline(
                 IntStream.range(0, bucketCount).filter(i -> excludedCounts[i] == excludedCounts[i + 1]).mapToObj(events.buckets::get));
-        // A weak interval that is no part of a rise returns to the baseline. Otherwise a rare, steady error would have
-        // none.
+        // Return weak intervals outside any rise to the baseline. Otherwise a rare, steady error would have no
+        // baseline.
         resetBaseline();
         List<Rise> rises = new ArrayList<>();
         for (Interval interval : joined) {
@@ -163,7 +169,7 @@ final class RateRiseScan {
         return logLikelihoodRatio(baselineCounts[first], count, exposure(first, last, count));
     }
 
-    /** As a multiple of the baseline's; 0 if there is no baseline. */
+    /** Returns the interval's exposure relative to the baseline's, or 0 if there is no baseline. */
     private double exposure(int first, int last, double count) {
         double ratio = isShare ? 0 : Math.max(SUSTAINED_MILLIS, exposureAtEnd[0][last] - exposureAtStart[0][first]) / baselineExposure[0][first];
         for (int dimension = 1; dimension < exposureAtStart.length; dimension++) {
@@ -206,7 +212,7 @@ final class RateRiseScan {
                 inside, baselineCounts[interval.first] * exposure, independent * evidence(interval.first, interval.last));
     }
 
-    /** Whether rises of its size have come from the start on: three at a fixed interval, or five at any. */
+    /** Whether similar rises recur from the start of the log: three periodically, or five at any interval. */
     private boolean recurs(Rise rise, List<Rise> rises) {
         SignalTimeline peers = new SignalTimeline(rises.stream()
                 .filter(other -> FACTOR_MIN * (double) other.events.count() >= (double) rise.events.count())
@@ -215,7 +221,10 @@ final class RateRiseScan {
                 && (double) (peers.first() - startMillis) <= 2 * peers.typicalPauseMillis();
     }
 
-    /** The later runs of a job are no rise, although its first runs have left the baseline as intervals of their own. */
+    /**
+     * Compares against all earlier events, so that a job's later runs are not reported after its first runs were
+     * excluded from the baseline.
+     */
     private boolean differsFromAllEarlier(Rise rise) {
         SignalTimeline before = events.slice(startMillis, rise.from());
         if (before.count() == 0) {

@@ -21,18 +21,18 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The new patterns, changes of frequency and silences of the last minutes. It reads the counts that are stored with the patterns,
- * and no record. The baseline is the last two hours, minute by minute; what also happened a day
- * earlier is no finding. Confined to one thread, which may wait.
+ * Detects recent new patterns, rate changes and silences from the stored pattern counts, without reading records. The
+ * baseline is the last two hours in one-minute buckets. Changes that also occurred a day earlier are ignored. Confined
+ * to one thread, which may block.
  */
 public final class RecentAnomalyDetector {
     private static final long MINUTE_MILLIS = 60_000;
     private static final long HOUR_MILLIS = 60 * MINUTE_MILLIS;
     private static final long HISTORY_MILLIS = 2 * HOUR_MILLIS;
-    /** Until the records cover this time, every pattern is new. */
+    /** The warm-up period, during which every pattern is new and nothing is reported. */
     private static final long LEARNING_MILLIS = 10 * MINUTE_MILLIS;
 
-    /** A shipper can be so far behind. */
+    /** Shorter project-wide silences are attributed to log shipper lag. */
     private static final long SHIPPER_LAG_MILLIS_MAX = 3 * MINUTE_MILLIS;
 
     private static final int FINDINGS_MAX = 100;
@@ -41,7 +41,7 @@ public final class RecentAnomalyDetector {
     private final long nowMillis;
     private final long fromMillis;
     private final AnomalySensitivity sensitivity;
-    /** The most frequent patterns, and the latest form of each. */
+    /** The latest version of each of the most frequent patterns, by id. */
     private final Map<String, PatternActivity> activePatterns = new HashMap<>();
 
     private final Map<String, PatternSummary> recentPatterns = new HashMap<>();
@@ -55,9 +55,9 @@ public final class RecentAnomalyDetector {
     }
 
     /**
-     * At most 100 findings that reach into the window before the present, errors first.
+     * Returns up to 100 findings that overlap the trailing window, errors first.
      *
-     * @param window at most an hour counts
+     * @param window capped at one hour
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND
      */
     public static List<AnomalyFinding> detect(
@@ -131,7 +131,7 @@ public final class RecentAnomalyDetector {
                 .toList();
     }
 
-    /** While the whole project is silent, none of its patterns is missed. The stored counts do not tell the sources. */
+    /** Detects project-wide silences, which per-pattern detection skips. Stored counts have no breakdown by source. */
     private Stream<AnomalyFinding> projectSilences(TimeBucketCounts patternCounts, AnomalyTimeWindows windows) {
         LogCountSeries project = new LogCountSeries("", null);
         project.buckets = patternCounts.total;
@@ -154,7 +154,7 @@ public final class RecentAnomalyDetector {
     }
 
     private List<AnomalyFinding> newPatternFindings() {
-        // Those of the first minutes were new because everything was.
+        // Ignore patterns first seen during warm-up.
         List<PatternSummary> afterWarmUp = recentPatterns.values().stream()
                 .filter(pattern -> firstSeenMillis(pattern) >= startMillis + LEARNING_MILLIS)
                 .toList();

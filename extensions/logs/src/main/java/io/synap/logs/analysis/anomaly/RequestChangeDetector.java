@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  * thread.
  */
 final class RequestChangeDetector {
-    /** A route with this share of the failures is named as their only one. */
+    /** A change is attributed to a single route if that route has this fraction of the failures. */
     private static final double ROUTE_SHARE = 0.85;
 
     private static final double AFFECTED_SHARE_MIN = 0.2;
-    /** A busy machine causes shorter delays. They count only if they last. */
+    /** Smaller slowdowns can come from a busy machine, so they need further evidence, such as a long duration. */
     private static final double NOTICEABLE_MILLIS = 200;
 
     private static final long LASTING_MILLIS = 300_000;
@@ -47,7 +47,10 @@ final class RequestChangeDetector {
                 .toList();
     }
 
-    /** Each status is tested alone, so that a steady one hides no other. The overlapping rises of a class are one change. */
+    /**
+     * Tests each status code separately, so that a steady code cannot mask another. Merges overlapping rises within a
+     * status class.
+     */
     private List<SignalChange> statusChanges(int statusClass) {
         List<SignalSeries> statusSeries = service.seriesOf(Signal.STATUS).stream()
                 .filter(candidate -> candidate.key.code() / 100 == statusClass)
@@ -74,7 +77,10 @@ final class RequestChangeDetector {
         return changes;
     }
 
-    /** A scanner adds requests that fail. A fault makes the usual ones fail. */
+    /**
+     * Whether failures replaced successful requests. This distinguishes a fault from a scanner, which only adds failing
+     * requests.
+     */
     private static boolean displacesSuccesses(Rise rise, SignalTimeline requests) {
         long since = Math.max(requests.first(), rise.from() - 3 * rise.millis());
         double usual = requests.countBetween(since, rise.from())
@@ -151,7 +157,7 @@ final class RequestChangeDetector {
         return AnomalyTextFormat.number(share < 0.1 ? 100 * share : Math.rint(100 * share)) + " %";
     }
 
-    /** The slowdowns of one pattern, or of the requests, are one change while they overlap. */
+    /** Detects slowdowns, and merges overlapping ones that belong to the same pattern or to the service's requests. */
     private List<SignalChange> latencyChanges() {
         Map<List<String>, List<SignalSeries>> histograms = service.seriesOf(Signal.DURATION).stream()
                 .sorted(Comparator.comparingInt(candidate -> candidate.key.code()))
@@ -235,7 +241,7 @@ final class RequestChangeDetector {
         return hasUnit ? AnomalyTextFormat.duration(value) : AnomalyTextFormat.number(value);
     }
 
-    /** The mean of the band that has the median of this range. */
+    /** Approximates the median in a time range by the mean of the histogram band that contains it. */
     private static double median(List<SignalSeries> bands, long fromMillis, long toMillis) {
         List<SignalTimeline> parts = bands.stream()
                 .map(candidate -> candidate.timeline().slice(fromMillis, toMillis))

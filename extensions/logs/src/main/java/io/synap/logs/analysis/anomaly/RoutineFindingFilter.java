@@ -65,7 +65,7 @@ final class RoutineFindingFilter {
                                         && baseline.role(series) == CausalRole.CLIENT_ERROR));
     }
 
-    /** Whether most of its records lie within restarts, and the others stay below the threshold. */
+    /** Whether most of the finding's records fall within restarts and the remainder is below the threshold. */
     private boolean isExplainedByRestarts(AnomalyFinding finding, double threshold) {
         SignalTimeline events = SignalSeries.union(series(finding)).slice(finding.fromMs(), finding.toMs());
         double outsideRestarts = (double) baseline.withoutRestarts(events).count();

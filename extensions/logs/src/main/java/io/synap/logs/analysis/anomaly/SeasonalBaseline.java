@@ -9,13 +9,13 @@ import java.util.stream.IntStream;
  */
 final class SeasonalBaseline {
     private static final int PEERS_MIN = 3;
-    /** More peers add little, and the nearest know best. */
+    /** The number of periods on each side that provide peers. More distant periods are less representative. */
     private static final int PEER_PERIODS = 7;
-    /** A series that lasts fewer windows is compared with the time before and after it too. */
+    /** A series with a shorter lifetime also uses the empty windows around it as its baseline. */
     private static final int LIFETIME_WINDOWS_MIN = 12;
-    /** Below this, a median says too little about a count. */
+    /** Below this count, the median is too coarse an estimate. */
     private static final double SMALL_COUNT = 5;
-    /** Counts may always vary by this share. */
+    /** The minimum relative variation that is always tolerated. */
     private static final double SPREAD_MIN = 0.1;
 
     private static final double BURST_SIZE_MAX = 10;
@@ -30,9 +30,9 @@ final class SeasonalBaseline {
 
     private final long[] localWindowNumbers;
     private final long windowsPerDay;
-    /** In windows; 0 if the baseline has no season. */
+    /** The season length in windows, or 0 if there is no seasonality. */
     private final long period;
-    /** Few peers make the expected count itself uncertain. */
+    /** A variance inflation factor for estimating the expected count from few peers. */
     private final double uncertainty;
 
     private final double spread;
@@ -68,7 +68,7 @@ final class SeasonalBaseline {
 
     private void applySeasonality(double overallCentre) {
         for (int window = 0; window < counts.length; window++) {
-            // Outside its life, a series is expected to go on as it did at that end.
+            // Outside the series' lifetime, extrapolate from its nearest periods.
             long outside = (window - Math.clamp(window, first, last)) / period;
             double[] peers = peers(window, period, -outside, first, last);
             // A few small counts are often all zero by chance.
@@ -76,7 +76,10 @@ final class SeasonalBaseline {
         }
     }
 
-    /** The counts at the same local time in the seasons around the one that is so many later. */
+    /**
+     * Returns the counts at the same local time in neighbouring periods, centred {@code periodShift} periods from the
+     * window.
+     */
     private double[] peers(int window, long season, long periodShift, int from, int to) {
         double[] peers = new double[2 * PEER_PERIODS + 1];
         int count = 0;
@@ -90,7 +93,7 @@ final class SeasonalBaseline {
         return Arrays.copyOf(peers, count);
     }
 
-    /** The median, or for small counts the mean without its outliers. Never 0. */
+    /** Returns the median or, for small counts, a smoothed mean with outliers capped. Never returns 0. */
     private static double centre(double[] values) {
         double median = RobustStatistics.median(values);
         if (median >= SMALL_COUNT) {
@@ -103,12 +106,12 @@ final class SeasonalBaseline {
         return sum / (values.length + 1);
     }
 
-    /** The relative overdispersion of the counts. Windows with small counts cannot show that. */
+    /** Estimates the relative overdispersion, ignoring windows with an expected count below 1. */
     private double spread() {
         int[] busyWindows = IntStream.rangeClosed(first, last)
                 .filter(window -> expected[window] >= 1)
                 .toArray();
-        // An even spread between the whole numbers keeps the median of small counts from jumping.
+        // Dither the counts, so that the median of small integers does not jump.
         double observedSpread = RobustStatistics.spread(
                 Arrays.stream(busyWindows)
                         .mapToDouble(window -> logRatio(counts[window] + window * GOLDEN_RATIO_CONJUGATE % 1 - 0.5, expected[window]))
@@ -132,7 +135,7 @@ final class SeasonalBaseline {
         return poissonZSquared == 0 || variationZSquared == 0 ? 0 : Math.signum(count - mean) / Math.sqrt(1 / poissonZSquared + 1 / variationZSquared);
     }
 
-    /** The count that is so many deviations above its mean, or below it. */
+    /** Finds by bisection the count between {@code mean} and {@code beyond} that has the given z-score. */
     double threshold(double mean, double deviations, double beyond) {
         double within = mean;
         for (int i = 0; i < 40; i++) {
@@ -147,15 +150,15 @@ final class SeasonalBaseline {
     }
 
     /**
-     * The counts at the same time in the next longer season: on other days, or in other weeks. They are too few for a baseline, but
-     * they can show that a count is no exception.
+     * Returns the counts at the same time in the next longer season (days or weeks). They are too few for a baseline,
+     * but can rule out an anomaly.
      */
     double[] seasonalCounts(int window) {
         long season = period == 0 && windowsPerDay > 1 ? windowsPerDay : 7 * windowsPerDay;
         return period == season ? new double[0] : peers(window, season, 0, 0, counts.length - 1);
     }
 
-    /** About how many records come together, as those of one request do. */
+    /** Estimates how many records arrive together, such as the lines of one request. */
     double burstSize() {
         return Math.min(
                 BURST_SIZE_MAX,

@@ -23,11 +23,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the signals of each service: its records, messages, exceptions, requests, statuses and durations. Records can come in any
- * order. When the memory is used up, the series with the most cells widen their steps. Confined to one thread at a time.
+ * Collects time series per service: records, messages, exceptions, requests, statuses and durations. Records may arrive
+ * in any order. At the memory limit, the series with the most buckets are downsampled. Confined to one thread at a
+ * time.
  */
 final class ServiceSignals {
-    /** The name of a duration whose unit is unknown starts with this. */
+    /** The name prefix of durations with an unknown unit. */
     static final String UNITLESS = "?";
 
     private static final List<String> UNITLESS_DURATIONS =
@@ -40,7 +41,7 @@ final class ServiceSignals {
     private static final int WORDINGS_MAX = 8;
     private static final double EVIDENCE_DURATION_MILLIS_MIN = 64;
 
-    /** A record with what was read from it. */
+    /** A log record with the request and exception extracted from it. */
     record Observation(
             Found record,
             long millis,
@@ -57,7 +58,7 @@ final class ServiceSignals {
         final TimestampResolution resolution = new TimestampResolution();
         final Map<SignalSeries.Key, SignalSeries> series = new HashMap<>();
         final boolean isUploaded;
-        /** Null if it has several. */
+        /** The service's only source, or null if it has several. */
         @Nullable
         String source;
 
@@ -81,8 +82,8 @@ final class ServiceSignals {
         }
 
         SignalTimeline timeline(Signal signal, String route) {
-            SignalSeries found = series.get(SignalSeries.Key.of(signal, route));
-            return found == null ? new SignalTimeline(Stream.empty()) : found.timeline();
+            SignalSeries matchingSeries = series.get(SignalSeries.Key.of(signal, route));
+            return matchingSeries == null ? new SignalTimeline(Stream.empty()) : matchingSeries.timeline();
         }
     }
 
@@ -96,14 +97,14 @@ final class ServiceSignals {
     private int seriesCount;
     private long bytes;
 
-    /** @param seriesMax each takes about 4 KB on average */
+    /** @param seriesMax the series limit; a series takes about 4 KB on average */
     ServiceSignals(int seriesMax, long examinedFromMillis, Set<String> limitsReached) {
         this.seriesMax = seriesMax;
         this.examinedFromMillis = examinedFromMillis;
         this.limitsReached = limitsReached;
     }
 
-    /** Returns false for an uploaded record without a time. */
+    /** Adds a record. Skips an uploaded record that has no timestamp, and returns false for it. */
     boolean add(Found record, String serviceName) {
         if (record.entry().timeNanos() == 0 && UploadedFileIds.matches(record.source())) {
             return false;
@@ -168,18 +169,21 @@ final class ServiceSignals {
     }
 
     private Map<String, Double> durations(ParsedLogEntry entry) {
-        Map<String, Double> found = durationExtractor.of(entry);
+        Map<String, Double> durationsByName = durationExtractor.of(entry);
         for (String name : UNITLESS_DURATIONS) {
-            String text = found.isEmpty() ? entry.fields().get(name) : null;
+            String text = durationsByName.isEmpty() ? entry.fields().get(name) : null;
             NumericVariableValue number = text == null ? null : NumericVariableValue.of(text);
             if (number != null) {
                 return Map.of(UNITLESS + name, number.amount());
             }
         }
-        return found;
+        return durationsByName;
     }
 
-    /** The empty route stands for all requests. The unknown paths of a scanner can take only half of the capacity. */
+    /**
+     * Returns the routes to count a request under; the empty route is the total. Routes with 404s, as from a scanner,
+     * may use only half the capacity.
+     */
     private static List<String> routes(Service service, LoggedRequest request) {
         if (!request.route().isEmpty()
                 && service.routes.size() < (request.status() == 404 ? ROUTES_MAX / 2 : ROUTES_MAX)) {
@@ -204,7 +208,10 @@ final class ServiceSignals {
         return new SignalSeries.Key(Signal.MESSAGE, "", pattern, detail, 0);
     }
 
-    /** A reason such as "Permission denied" can be a variable of its pattern. Empty if the entry has none. */
+    /**
+     * Extracts a trailing reason such as "Permission denied", which the pattern may hide in a wildcard. Returns an
+     * empty string if there is none.
+     */
     private static String reason(ParsedLogEntry entry) {
         int colon = entry.level().compareTo(LogEntryLevel.WARN) < 0
                 ? -1
@@ -227,7 +234,10 @@ final class ServiceSignals {
         bytes += series.add(observation, value, observation.millis < examinedFromMillis, bucketsMax, isEvidence);
     }
 
-    /** Routine messages leave capacity for failures, and the totals of a service always have it. */
+    /**
+     * Returns the series limit for this signal. Routine messages leave headroom for failures, and service totals are
+     * unlimited.
+     */
     private int capacity(SignalSeries.Key key, Observation observation) {
         return switch (key.signal()) {
             case ALL, ROUTINE, ERRORS -> Integer.MAX_VALUE;
@@ -255,12 +265,12 @@ final class ServiceSignals {
                 .sum();
     }
 
-    /** An estimate of its heap. */
+    /** Estimates the heap size. */
     long bytes() {
         return bytes + (long) seriesCount * BYTES_PER_SERIES / 2;
     }
 
-    /** Forgets the records before the history, and follows the patterns whose ids have changed. */
+    /** Slides the time range forward: drops expired buckets and re-keys series whose pattern id has changed. */
     void advance(long historyFromMillis, long fromMillis, PatternLookup patternLookup) {
         examinedFromMillis = fromMillis;
         for (Service service : services.values()) {

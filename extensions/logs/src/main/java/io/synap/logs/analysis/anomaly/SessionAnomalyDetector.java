@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds sessions with an unusual mix of patterns: a usual step is missing, two steps that exclude each other are both there, or
- * there are far too many records. Of too many sessions it keeps a sample by the hash of their names. Confined to one thread.
+ * Detects anomalous sessions: a usual step is missing, two mutually exclusive steps both occur, or the record count is
+ * an outlier. Beyond the limit, sessions are sampled by the hash of their name. Confined to one thread.
  */
 final class SessionAnomalyDetector {
     private static final int SESSIONS_MAX = 30_000;
@@ -24,7 +24,7 @@ final class SessionAnomalyDetector {
         final String name;
         final LogCountBucket records = new LogCountBucket();
         final List<LogCountSeries> patterns = new ArrayList<>(4);
-        /** A bit for each of the most common patterns. */
+        /** A bit set of the 64 most common patterns, marking those that occur in the session. */
         long steps;
 
         Session(String name) {
@@ -36,7 +36,7 @@ final class SessionAnomalyDetector {
     private final String attribute;
     private final AnomalySensitivity sensitivity;
     private final Set<String> limitsReached;
-    /** A session is kept if its hash starts with so many zeros. */
+    /** A session is sampled if its hash has at least this many leading zero bits. */
     private int leadingZerosMin;
 
     SessionAnomalyDetector(String attribute, AnomalySensitivity sensitivity, Set<String> limitsReached) {
@@ -151,7 +151,7 @@ final class SessionAnomalyDetector {
         }
     }
 
-    /** Null unless so many cases among all are an exception. */
+    /** Returns a measure if {@code cases} out of {@code total} counts as rare, otherwise null. */
     private @Nullable Measure measureIfRare(double cases, double total) {
         double threshold = Math.min(sensitivity.rareCountMax, sensitivity.rareShareMax * total);
         return cases == 0 || cases > threshold

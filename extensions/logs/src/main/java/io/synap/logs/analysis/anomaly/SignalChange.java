@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** A change of one signal, before it has its place in an incident. Confined to one thread. */
+/** A detected change of one signal, before it is assigned to an incident. Confined to one thread. */
 final class SignalChange {
     final ServiceSignals.Service service;
     final SignalSeries series;
@@ -23,7 +23,7 @@ final class SignalChange {
     long fromMillis;
     long toMillis;
     long records;
-    /** By how much its cause can precede its first record, or follow the last one before a silence. */
+    /** The typical gap between records, which bounds how precisely the cause can be dated. */
     double pauseMillis;
 
     Bucket example;
@@ -32,9 +32,9 @@ final class SignalChange {
     String explanation = "";
     String route = "";
     boolean isOngoing;
-    /** Whether a timer has stopped, which a lack of traffic does not explain. */
+    /** Whether a periodic message has stopped, which low traffic cannot explain. */
     boolean isPeriodic;
-    /** False if it counts only beside another change. */
+    /** False if the change is too weak to start an incident and can only join one. */
     boolean startsIncident = true;
 
     final SortedSet<String> patternIds;
@@ -64,13 +64,13 @@ final class SignalChange {
         return fromMillis < other.toMillis && other.fromMillis < toMillis;
     }
 
-    /** The time resolution of its start. The first record of a cell can be one of the usual ones. */
+    /** Returns the precision of the start time. A bucket's first record may still belong to the baseline. */
     long resolutionMillis() {
         return Math.max(
                 service.resolution.millis(), kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.bucketWidthMillis());
     }
 
-    /** Its length, no finer than the timestamps or a second. */
+    /** Formats the duration, rounded to the timestamp resolution or one second, whichever is coarser. */
     String formatDuration() {
         long unit = Math.max(1000, service.resolution.millis());
         return AnomalyTextFormat.duration((double)

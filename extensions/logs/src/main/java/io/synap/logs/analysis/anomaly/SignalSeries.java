@@ -12,16 +12,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one signal of a service over time. Only steps with records take a cell, and each series widens its own steps. So a
- * rare error keeps its seconds in a log of a week. Confined to one thread.
+ * A sparse time series of one signal of a service. Each series is downsampled independently, so a rare error keeps
+ * one-second resolution in a week-long log. Confined to one thread.
  */
 final class SignalSeries {
     /** The signal type of a series. */
     enum Signal {
         ALL,
-        /** Records below the level warn, without failed requests. */
+        /** Records below WARN, excluding failed requests. */
         ROUTINE,
-        /** Records from the level error on, without requests. */
+        /** Records at ERROR or above, excluding requests. */
         ERRORS,
         MESSAGE,
         REQUESTS,
@@ -30,10 +30,10 @@ final class SignalSeries {
     }
 
     /**
-     * Parts that do not apply are empty.
+     * Identifies a series. Components that do not apply are empty.
      *
-     * @param detail the level and the exception of a message; the name of a duration
-     * @param code the HTTP status; the binary exponent of a duration
+     * @param detail a message's level and exception, or a duration's name
+     * @param code the HTTP status, or a duration's binary exponent
      */
     record Key(Signal signal, String route, String patternId, String detail, int code) {
         static Key of(Signal signal, String route) {
@@ -41,7 +41,7 @@ final class SignalSeries {
         }
     }
 
-    /** The records of one step. */
+    /** The records of one time bucket. */
     static final class Bucket {
         final LogCountBucket records = new LogCountBucket();
         double sum;
@@ -70,7 +70,7 @@ final class SignalSeries {
 
     private static final int BUCKET_BYTES = 140;
     private static final int PATTERNS_MAX = 20;
-    /** A routine signal with more records is no evidence. */
+    /** Excerpts of a routine message are stored only for this many records. */
     private static final int QUOTED_RECORDS_MAX = 32;
 
     private static final class BucketMap {
@@ -96,7 +96,7 @@ final class SignalSeries {
     final SortedSet<String> patternIds = new TreeSet<>();
     LogEntryLevel level = LogEntryLevel.UNKNOWN;
 
-    // Of the earliest record.
+    // This and the following fields describe the earliest record.
     String patternId = "";
     String template = "";
     String message = "";
@@ -106,7 +106,7 @@ final class SignalSeries {
     @Nullable
     LoggedException exception;
 
-    /** A long history must not widen the steps of the examined range. */
+    /** Stored separately, so that a long history does not coarsen the buckets of the examined range. */
     private final BucketMap history = new BucketMap();
 
     private final BucketMap examined = new BucketMap();
@@ -115,7 +115,7 @@ final class SignalSeries {
         this.key = key;
     }
 
-    /** Returns the bytes by which it has grown at most. */
+    /** Adds a record and returns an upper bound of the heap growth in bytes. */
     int add(ServiceSignals.Observation observation, double value, boolean isHistory, int bucketsMax, boolean isEvidence) {
         Found record = observation.record();
         if (observation.millis() < total.first()) {
@@ -147,19 +147,19 @@ final class SignalSeries {
         return bytes;
     }
 
-    /** A silence shows only between cells, so a whole service gets more. */
+    /** A service's total gets more buckets, because silences are visible only between buckets. */
     private int bucketLimit(int bucketsMax) {
         return key.signal == Signal.ALL ? 8 * bucketsMax : bucketsMax;
     }
 
-    /** Returns the bytes of the remaining cells. */
+    /** Downsamples to the limit and returns the heap size of the remaining buckets. */
     long downsample(int bucketsMax) {
         history.downsample(bucketLimit(bucketsMax));
         examined.downsample(bucketLimit(bucketsMax));
         return allBuckets().mapToLong(bucket -> BUCKET_BYTES + bucket.text.length()).sum();
     }
 
-    /** Moves older cells to the history and drops the oldest. Returns whether any remain. */
+    /** Moves older buckets to the history and drops expired ones. Returns whether any bucket remains. */
     boolean advance(long historyFromMillis, long examinedFromMillis) {
         examined.buckets.values().stream()
                 .filter(bucket -> bucket.last() < examinedFromMillis)
@@ -169,7 +169,7 @@ final class SignalSeries {
         return !examined.buckets.isEmpty() || !history.buckets.isEmpty();
     }
 
-    /** For patterns that the miner has merged. */
+    /** Merges another series into this one, for example after the miner merged their patterns. */
     SignalSeries addAll(SignalSeries other) {
         total.addAll(other.total);
         other.history.buckets.values().forEach(bucket -> history.bucketAt(bucket.first()).addAll(bucket));
@@ -189,7 +189,7 @@ final class SignalSeries {
         return new SignalTimeline(allBuckets());
     }
 
-    /** The sum of several series, in the widest steps among them. */
+    /** Sums several series at the coarsest bucket width among them. */
     static SignalTimeline union(Collection<SignalSeries> all) {
         SignalSeries sum = new SignalSeries(Key.of(Signal.ALL, ""));
         for (SignalSeries series : all) {

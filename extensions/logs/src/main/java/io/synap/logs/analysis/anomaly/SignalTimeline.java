@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Cells in the order of time. Within a cell, records count as evenly spread. Confined to the thread of its series. */
+/**
+ * Time-ordered buckets with prefix sums for range counts. Records are assumed to be uniformly distributed within a
+ * bucket. Confined to the thread of its series.
+ */
 final class SignalTimeline {
-    /** The pauses of a timer differ by at most this share. */
+    /** The maximum relative deviation of a periodic message's intervals. */
     static final double JITTER = 0.15;
 
     final List<Bucket> buckets;
@@ -37,10 +40,10 @@ final class SignalTimeline {
         return buckets.getLast().last();
     }
 
-    /** The number of cells that start before this time. */
+    /** Returns the number of buckets that start before this time. */
     private int index(long millis) {
-        int found = Arrays.binarySearch(startTimes, millis);
-        return found < 0 ? -found - 1 : found;
+        int searchResult = Arrays.binarySearch(startTimes, millis);
+        return searchResult < 0 ? -searchResult - 1 : searchResult;
     }
 
     double countBefore(long millis) {
@@ -58,18 +61,18 @@ final class SignalTimeline {
         return countBefore(toMillis) - countBefore(fromMillis);
     }
 
-    /** The cells that start in this range. */
+    /** Returns the buckets that start in this range. */
     SignalTimeline slice(long fromMillis, long toMillis) {
         return new SignalTimeline(buckets.subList(index(fromMillis), index(Math.max(fromMillis, toMillis))).stream());
     }
 
-    /** The cell of the record that so many precede. */
+    /** Returns the bucket that contains the record with this zero-based rank. */
     Bucket bucketAtRank(long rank) {
-        int found = Arrays.binarySearch(prefixSums, rank);
-        return buckets.get(Math.clamp(found < 0 ? -found - 2 : found, 0, buckets.size() - 1));
+        int searchResult = Arrays.binarySearch(prefixSums, rank);
+        return buckets.get(Math.clamp(searchResult < 0 ? -searchResult - 2 : searchResult, 0, buckets.size() - 1));
     }
 
-    /** The pauses between cells, the shortest first. */
+    /** Returns the gaps between buckets in ascending order. */
     long[] pauses() {
         return IntStream.range(1, startTimes.length)
                 .mapToLong(i -> Math.max(0, startTimes[i] - buckets.get(i - 1).last()))
@@ -77,7 +80,9 @@ final class SignalTimeline {
                 .toArray();
     }
 
-    /** The mean length of the pause around a random moment. Unlike the mean pause, it does not shrink if records come in bursts. */
+    /**
+     * Returns the length-weighted mean gap. Unlike the plain mean, it does not shrink when records arrive in bursts.
+     */
     double typicalPauseMillis() {
         double squares = Arrays.stream(pauses())
                 .mapToDouble(pause -> (double) pause * (double) pause)
@@ -93,7 +98,7 @@ final class SignalTimeline {
         return 1 + (double) (last() - first()) / typicalPauseMillis();
     }
 
-    /** Whether at least so many nearly equal pauses fill most of its time. */
+    /** Whether at least {@code pausesMin} nearly equal gaps cover most of the timeline. */
     boolean isPeriodic(int pausesMin) {
         double period = typicalPauseMillis();
         long[] regular = Arrays.stream(pauses())

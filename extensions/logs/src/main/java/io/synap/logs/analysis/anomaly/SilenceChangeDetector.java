@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Finds the silences of a service, of its routes, and of its periodic or main messages. Confined to one thread. */
 final class SilenceChangeDetector {
     private static final long SILENCE_MILLIS_MIN = 30_000;
-    /** A shipper can be so far behind the present. */
+    /** In live logs, shorter gaps are attributed to log shipper lag. */
     private static final long SHIPPER_LAG_MILLIS_MAX = 180_000;
 
     private static final int PAUSES_MIN = 3;
@@ -34,7 +34,7 @@ final class SilenceChangeDetector {
         serviceRecords = service.timeline(Signal.ALL, "");
     }
 
-    /** Silences that overlap are one. An error that stops is none. */
+    /** Returns the silences, with overlapping ones merged. An error that stops does not count. */
     List<SignalChange> changes() {
         List<SignalSeries> examined = new ArrayList<>();
         if (2 * service.timeline(Signal.ROUTINE, "").count() > serviceRecords.count()) {
@@ -97,7 +97,7 @@ final class SilenceChangeDetector {
         return changes;
     }
 
-    /** Whether other services ran beside this one and went on, and none took its place. */
+    /** Whether concurrent services kept logging after this one stopped, and no successor replaced it. */
     private boolean isOutlived() {
         if (isOutlived == null) {
             long lifetimeMillis = serviceRecords.last() - serviceRecords.first();
@@ -137,13 +137,13 @@ final class SilenceChangeDetector {
         boolean isWholeService = series.key.signal() == Signal.ALL;
         boolean isPeriodic = before.isPeriodic(PAUSES_MIN)
                 && before.typicalPauseMillis() > 1.5 * (double) service.resolution.millis();
-        // Earlier silences do not make this one usual.
+        // Ignore the longest earlier gap, so that a previous silence does not mask this one.
         long[] pauses = before.pauses();
         double pause = Math.min(before.typicalPauseMillis(), (double)
                 Math.max(series.bucketWidthMillis(), pauses[Math.max(0, pauses.length - 2)]));
         double thresholdMillis =
                 Math.max(SILENCE_MILLIS_MIN, pause * (isPeriodic ? PAUSE_FACTOR : 0.75 * baseline.evidenceMin()));
-        // What came only for a short time belonged to a phase, such as a start or a batch job.
+        // Skip short-lived signals, which belong to a phase such as startup or a batch job.
         if (silenceMillis < thresholdMillis
                 || lifetimeMillis < Math.max(2 * SILENCE_MILLIS_MIN, (double) (from - baseline.startMillis) / 2)
                 || (!isPeriodic && before.bursts() < 3 * PAUSES_MIN)) {

@@ -13,23 +13,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Record counts by pattern, source and time step. When the cells run out, the step grows. If few steps are in use, the
- * rarest patterns lose their cells instead. Confined to one thread.
+ * Record counts by pattern, source and time bucket. At the bucket limit, buckets are widened. If that would leave too
+ * few, the rarest patterns lose their time series instead. Confined to one thread.
  */
 final class TimeBucketCounts {
     private static final int BUCKETS_MAX = 120_000;
     private static final int PATTERNS_MAX = 100_000;
     private static final int SOURCES_MAX = 1000;
-    /** The step grows only while more than so many are in use. */
+    /** Buckets are widened only while more than this many time buckets are in use. */
     private static final int TIME_BUCKETS_MIN = 150;
-    /** The same from an hour on, because wider steps hide the daily cycle. */
+    /** The stricter minimum for widths of an hour or more, because wider buckets hide the daily cycle. */
     private static final int HOURLY_BUCKETS_MIN = 1000;
 
     private static final long HOUR_MILLIS = 3_600_000;
 
     final Map<String, LogCountSeries> patterns = new HashMap<>();
     final Map<String, LogCountSeries> sources = new HashMap<>();
-    /** All records. Its cells are never dropped. */
+    /** The counts of all records. These buckets are never dropped. */
     final Map<Long, LogCountBucket> total = new HashMap<>();
 
     long bucketWidthMillis = AnomalyTimeWindows.WIDTHS_MILLIS.getFirst();
@@ -38,13 +38,13 @@ final class TimeBucketCounts {
     private final Set<String> limitsReached;
     private int bucketCount;
 
-    /** @param limitsReached gets a sentence for each limit that is reached */
+    /** @param limitsReached receives a message for each limit that is reached */
     TimeBucketCounts(PatternLookup patternLookup, Set<String> limitsReached) {
         this.patternLookup = patternLookup;
         this.limitsReached = limitsReached;
     }
 
-    /** Returns the series of its pattern, or null if there is none. */
+    /** Counts a record and returns its pattern's series, or null if there is none. */
     @Nullable
     LogCountSeries add(Found record) {
         bucket(total, record.timeMillis()).add(record);
@@ -55,7 +55,7 @@ final class TimeBucketCounts {
         }
         LogCountSeries pattern = patterns.get(record.patternId());
         if (pattern == null && !record.patternId().isEmpty() && hasCapacity(patterns, PATTERNS_MAX, "patterns")) {
-            // A known pattern shares its texts.
+            // Reuse the strings of a stored pattern to save heap.
             PatternSummary summary = patternLookup.find(record.patternId()).orElse(null);
             pattern = summary == null
                     ? new LogCountSeries(
@@ -131,7 +131,7 @@ final class TimeBucketCounts {
                 series.buckets = null;
             }
         }
-        // The cells of the total can stay above the limit: a day each, for the 584 years that a time can have.
+        // The total alone can exceed the limit, with one bucket per day over the 584-year timestamp range.
         bucketCount = Math.min(bucketCount, BUCKETS_MAX * 3 / 4);
     }
 

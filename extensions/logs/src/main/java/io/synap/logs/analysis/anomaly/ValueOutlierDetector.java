@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds unusual values of the variables and attributes of patterns: numbers far above the others, and a rare value where there are
- * only a few different ones. Confined to one thread.
+ * Detects unusual values in pattern variables and attributes: high numeric outliers, and rare values of low-cardinality
+ * fields. Confined to one thread.
  */
 final class ValueOutlierDetector {
     private static final String PLACEHOLDER = "<*>";
@@ -28,20 +28,23 @@ final class ValueOutlierDetector {
     private static final int DISTINCT_VALUES_MAX = 8;
 
     static final int VALUES_MIN = 30;
-    /** An outlier is at least so many times the large ones among the usual values. */
+    /** An outlier must exceed the largest normal values by at least this factor. */
     private static final double FACTOR_MIN = 3;
-    /** Numbers that differ by less than this factor can share a bucket. */
+    /** The width of a logarithmic histogram bucket. */
     private static final double LOG_BUCKET_RATIO = Math.log(1.25);
-    /** Values are an episode if they come within this share of the time. */
+    /** Values form an episode if they all occur within this fraction of the variable's lifetime. */
     private static final double EPISODE_TIME_SHARE_MAX = 0.1;
 
-    /** @param position the number of a variable and how many the template has, or 0 for an attribute */
+    /** @param position the one-based index of a template variable, or 0 for an attribute */
     private record Key(LogCountSeries pattern, int position, int variableCount, String attribute) {
         String name() {
             return position == 0 ? "The attribute " + attribute : "Variable " + position;
         }
 
-        /** A finding shows a value without the name that marks it as a secret, so no later redaction would recognize it. */
+        /**
+         * Whether the variable holds a secret. Findings show values without their field name, so later redaction would
+         * miss it.
+         */
         boolean isSecret(String probe) {
             TextRedactor redaction = new TextRedactor(RedactionSettings.DEFAULT);
             if (position == 0) {
@@ -53,7 +56,7 @@ final class ValueOutlierDetector {
         }
     }
 
-    /** The records with a value, before the examined range and in it. */
+    /** Counts the occurrences of a value, in total and within the examined range. */
     private static final class ValueCounter {
         final LogCountBucket examined = new LogCountBucket();
         long count;
@@ -63,7 +66,7 @@ final class ValueOutlierDetector {
     private static final class Variable {
         final LogCountBucket all = new LogCountBucket();
         final TreeMap<Integer, ValueCounter> numbers = new TreeMap<>();
-        /** Null when there are too many. */
+        /** The counter of each distinct value, or null once the cardinality limit is exceeded. */
         @Nullable
         Map<String, ValueCounter> texts = new HashMap<>();
 
@@ -91,7 +94,7 @@ final class ValueOutlierDetector {
                         add(new Key(pattern, 0, 0, AnomalyTextFormat.abridge(field.getKey())), field.getValue(), record));
     }
 
-    /** The texts between the constant parts of the template, as far as the message has those parts. */
+    /** Extracts the values of the template's wildcards, or returns an empty list if the message does not match. */
     private static List<String> extractVariables(String template, String message) {
         List<String> values = new ArrayList<>();
         int position = template.indexOf(PLACEHOLDER);
@@ -112,7 +115,7 @@ final class ValueOutlierDetector {
 
     private void add(Key key, String value, Found record) {
         Variable variable = variables.get(key);
-        // Half of the cells stay for the variables that are there.
+        // Reserve half of the counters for variables that are already tracked.
         if (counterCount >= (variable == null ? COUNTERS_MAX / 2 : COUNTERS_MAX)) {
             limitsReached.add("Not all variables were examined for unusual values.");
             return;
@@ -169,11 +172,10 @@ final class ValueOutlierDetector {
     }
 
     /**
-     * The value that hardly any of a sample exceeds. It continues the upper tail as a power law, so that a long tail gets a wide
-     * margin.
+     * Returns the outlier threshold. Extrapolates the upper tail as a power law, so that heavy tails get a wide margin.
      *
-     * @param byRank the value that so many are above
-     * @param outliers so many of the largest values do not influence it
+     * @param byRank maps a zero-based descending rank to its value
+     * @param outliers the number of largest values excluded from the fit
      */
     static double upperFence(LongToDoubleFunction byRank, long count, long outliers, double logOdds) {
         long inner = Math.min(10 * outliers, count / 2);
@@ -229,7 +231,7 @@ final class ValueOutlierDetector {
         return null;
     }
 
-    /** Values that come again and again are usual, however far they are from the others. */
+    /** Whether the values are rare or confined to one episode. Recurring values are normal, however extreme. */
     private boolean isExceptional(Variable variable, long count, LogCountBucket examined) {
         boolean isEpisode = examined.count * 10 >= count * 9
                 && (double) (examined.lastMillis - examined.firstMillis)
@@ -240,7 +242,7 @@ final class ValueOutlierDetector {
     private void addIfRare(
             Key key, Variable variable, Map<String, ValueCounter> texts, String text, ValueCounter counter, List<AnomalyFinding> findings) {
         double threshold = options.sensitivity().rareShareMax / 2 * (double) variable.all.count;
-        // Where many values are rare, a further one is no surprise.
+        // A rare value is not anomalous if many other values are rare too.
         double rareRecords = texts.values().stream()
                 .mapToDouble(bucket -> (double) bucket.count)
                 .filter(bucket -> bucket <= threshold)
@@ -268,7 +270,10 @@ final class ValueOutlierDetector {
         }
     }
 
-    /** A small count or a measurement varies by itself. A code such as 503 does not. */
+    /**
+     * Whether the value is a measurement or is close to another value. Such numbers vary naturally, unlike a code such
+     * as 503.
+     */
     private static boolean isNearOthers(Set<String> texts, String text) {
         NumericVariableValue number = NumericVariableValue.of(text);
         return number != null

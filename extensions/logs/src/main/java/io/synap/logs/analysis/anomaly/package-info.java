@@ -1,4 +1,7 @@
-/** Finds what is unusual in the records of a project. It needs no training: the records are their own baseline. */
+/**
+ * Anomaly and incident detection on a project's log records. No training is needed, because the baseline comes from the
+ * same records.
+ */
 @NullMarked
 package io.synap.logs.analysis.anomaly;
 

@@ -14,7 +14,7 @@ public final class CachingPatternClassifier {
     private final LogProjectStore store;
     private @Nullable ClassificationCache cache;
 
-    /** A pattern with its class, which is found when it is needed. Confined to one thread. */
+    /** A pattern with its lazily computed classification. Confined to one thread. */
     public final class Classified {
         private final PatternWithExample pattern;
         private final PatternClassifier classifier;
@@ -31,11 +31,11 @@ public final class CachingPatternClassifier {
             return pattern.summary();
         }
 
-        /** Without the evidence, and fast. */
+        /** Returns the cached classification, which omits the evidence. */
         public PatternClassification withoutEvidence() {
             if (cached == null) {
                 PatternSummary summary = summary();
-                // The first example changes only together with the first time or the ids.
+                // The key can omit the example, which changes only together with the first-seen time or the ids.
                 long key = version + Objects.requireNonNullElse(summary.firstSeenMs(), 0L);
                 key = ClassificationCache.hash(ClassificationCache.hash(key, summary.template()), summary.severity());
                 for (String id : pattern.ids()) {
@@ -46,12 +46,12 @@ public final class CachingPatternClassifier {
             return cached;
         }
 
-        /** With the evidence. It needs no cache. */
+        /** Computes the classification with its evidence, bypassing the cache. */
         public PatternClassification withEvidence() {
             return classifier.classify(pattern);
         }
 
-        /** The summary and the class. */
+        /** Returns the pattern summary and its classification as JSON. */
         public ObjectNode toJson(boolean withEvidence) {
             PatternClassification classification = withEvidence ? withEvidence() : withoutEvidence();
             ObjectNode json = SnakeCaseJson.object(summary())
@@ -66,7 +66,7 @@ public final class CachingPatternClassifier {
         this.store = store;
     }
 
-    /** A server that lists no patterns needs no memory for it. */
+    /** Allocates the cache on first use. */
     private synchronized ClassificationCache cache() {
         if (cache == null) {
             cache = new ClassificationCache();
@@ -75,14 +75,14 @@ public final class CachingPatternClassifier {
     }
 
     /**
-     * Classifies by the present rules and corrections of a project.
+     * Returns a function that classifies with the project's current rules and corrections.
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
     public Function<PatternWithExample, Classified> of(String project) {
         ClassificationRuleStore.Content content = new ClassificationRuleStore(store, project).read();
         PatternClassifier classifier = PatternClassifier.of(content);
-        // The time tells the project from an earlier one with its id.
+        // The creation time distinguishes a recreated project with the same id.
         long version =
                 ClassificationCache.hash(store.metadata().project(project).createdMillis(), project + content);
         return pattern -> new Classified(pattern, classifier, version);

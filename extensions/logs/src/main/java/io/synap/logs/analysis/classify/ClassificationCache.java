@@ -5,12 +5,13 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Supplier;
 
 /**
- * The classes of patterns without their evidence, in a table of 2 MB. An entry is one number: the upper bits of its key, and
- * the class. A key covers all that decides the class, so entries are never invalid; they are overwritten. Thread-safe.
+ * A lock-free, 2 MB open-addressing cache of classifications without evidence. Each entry is a long that packs the
+ * key's upper bits and the classification. Keys hash all classifier inputs, so entries need no invalidation and are
+ * simply overwritten. Thread-safe.
  */
 final class ClassificationCache {
     private static final int SLOTS = 1 << 18;
-    /** A key has one of so many neighbouring slots. */
+    /** The linear probing limit. */
     private static final int PROBES_MAX = 8;
 
     private static final int ENUM_BITS = 3;
@@ -24,7 +25,7 @@ final class ClassificationCache {
 
     private final AtomicLongArray slots = new AtomicLongArray(SLOTS);
 
-    /** Continues a hash of 64 bits with a text. */
+    /** Mixes a string into a 64-bit hash. */
     static long hash(long seed, String text) {
         long hash = seed ^ text.length();
         for (int i = 0; i < text.length(); i++) {

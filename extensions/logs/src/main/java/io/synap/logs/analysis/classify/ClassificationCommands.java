@@ -43,10 +43,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on the rules and the corrections of a project. Thread-safe. */
+/** Handles the commands for a project's classification rules and corrections. Thread-safe. */
 public final class ClassificationCommands {
     private static final int CORRECTIONS_MAX = 500;
-    /** Of a message that is tested; only the start of an entry decides. */
+    /** The line limit of a test message. Only the start of an entry affects classification. */
     private static final int LINES_MAX = 100;
 
     private static final int MESSAGE_CHARS_MAX = 64 * 1024;
@@ -107,7 +107,10 @@ public final class ClassificationCommands {
                 .put("text", text));
     }
 
-    /** Of an array, rule 1 is in line 1, and so on. */
+    /**
+     * Returns the request's rules as text. An array is written one rule per line, so that error line numbers identify
+     * the rule.
+     */
     private static Optional<String> rulesFromRequest(ExtensionRequest request) {
         if (!request.has(RULES)) {
             return request.has(TEXT) ? Optional.of(request.text(TEXT)) : Optional.empty();
@@ -192,12 +195,13 @@ public final class ClassificationCommands {
                         "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
             }
             ruleStore.put(correction);
-            // Similar patterns would go on learning from those under its former ids.
+            // Remove corrections under the pattern's former ids, which would still influence similar patterns.
             replaced.remove(id);
             var _ = ruleStore.remove(replaced);
             return ruleStore.read();
         });
-        // Evidence quotes the logs, and the rest tells which of the caller's rules match them.
+        // The full result needs read permission: its evidence quotes the logs, and the rest reveals which rules match
+        // them.
         PatternClassification classification = request.caller().hasPermission(Permission.READ, request.project())
                 ? PatternClassifier.of(changed).classify(pattern)
                 : new PatternClassification(

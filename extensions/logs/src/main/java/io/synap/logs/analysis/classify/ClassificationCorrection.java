@@ -3,9 +3,10 @@ package io.synap.logs.analysis.classify;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's override for a pattern. It has a category, a severity or both. Immutable.
+ * A user's override of a pattern's category, severity or both. Immutable.
  *
- * @param template as it was then; it finds the pattern if its id is gone, and similar patterns
+ * @param template the template at correction time, used to match similar patterns and the same pattern under
+ *     another id
  */
 record ClassificationCorrection(
         String patternId,

@@ -15,14 +15,14 @@ import java.util.stream.Stream;
 
 /** The corrections of a project, by pattern and by the words of their templates. Immutable. */
 final class ClassificationCorrectionIndex {
-    /** Two templates are similar if they have this share of their words in common. */
+    /** The minimum Jaccard similarity of the word sets of two similar templates. */
     private static final double SIMILARITY_MIN = 0.25;
 
     private static final int SIMILAR_MAX = 3;
     private static final Set<String> STOP_WORDS =
             Set.copyOf(new NormalizedWords("the to of in on at for from with by is was be an and or this").all());
 
-    /** @param similarity the common words as a share of all words of both templates */
+    /** @param similarity the Jaccard similarity of the two templates' word sets */
     record Similar(ClassificationCorrection correction, double similarity, String words) {}
 
     private final List<ClassificationCorrection> corrections;
@@ -46,7 +46,7 @@ final class ClassificationCorrectionIndex {
         }
     }
 
-    /** The words that tell templates apart, each with its place. */
+    /** Returns the template's significant words, each with its first position. */
     private static Map<String, Integer> wordsOf(NormalizedWords template) {
         Map<String, Integer> positions = new LinkedHashMap<>();
         for (int i = 0; i < template.count(); i++) {
@@ -62,7 +62,9 @@ final class ClassificationCorrectionIndex {
         return corrections.stream().map(ClassificationCorrection::patternId).toList();
     }
 
-    /** The corrections of a pattern with these ids, in their order, and then that of its template. The first one counts. */
+    /**
+     * Returns the corrections for these ids in order, then the correction for the template. The first takes precedence.
+     */
     List<ClassificationCorrection> findFor(List<String> ids, String template) {
         return Stream.concat(ids.stream().map(byId::get), Stream.ofNullable(byTemplate.get(template)))
                 .filter(Objects::nonNull)
@@ -70,7 +72,7 @@ final class ClassificationCorrectionIndex {
                 .toList();
     }
 
-    /** The most similar first, and of equally similar ones the latest. */
+    /** Returns the corrections with similar templates, most similar first. Ties favor the latest. */
     List<Similar> similarTo(NormalizedWords template) {
         if (corrections.isEmpty()) {
             return List.of();

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.List;
 
 /**
- * Consecutive words in a line, with at most one gap. Immutable.
+ * A sequence of words to match in a line, with at most one {@code ...} gap. Immutable.
  *
- * @param text as a rule has it
+ * @param text the phrase as written in the rule
  * @param tail the words after the gap
  */
 record ClassificationPhrase(@JsonValue String text, List<String> head, List<String> tail) {
@@ -28,7 +28,7 @@ record ClassificationPhrase(@JsonValue String text, List<String> head, List<Stri
         return new ClassificationPhrase(text, head, tail);
     }
 
-    /** The index after its last word if it starts at this word; else -1. */
+    /** Returns the exclusive end index if the phrase matches at {@code start}, otherwise -1. */
     int matchEnd(NormalizedWords words, int start) {
         if (!matchesAt(head, words, start)) {
             return -1;

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule, with the names of its YAML form. Immutable.
+ * A classification rule. The components are named after its YAML keys. Immutable.
  *
- * @param failure whether its phrases show that a message without a level reports a failure
- * @param any one of them must be in the entry
- * @param with if there are any, one of them must be there too
- * @param unless none of them may be there
+ * @param failure whether a match marks a message without a level as a failure
+ * @param any at least one of these phrases must match
+ * @param with if not empty, one of these phrases must also match
+ * @param unless none of these phrases may match
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 record ClassificationRule(

@@ -25,7 +25,10 @@ import org.yaml.snakeyaml.parser.ParserImpl;
 import org.yaml.snakeyaml.reader.StreamReader;
 import org.yaml.snakeyaml.resolver.Resolver;
 
-/** Reads rules from YAML or JSON. It reads nodes, which have their lines, and creates no objects by tags. Stateless. */
+/**
+ * Parses classification rules from YAML or JSON. Works on the node tree, which provides line numbers and never
+ * instantiates tagged types. Stateless.
+ */
 final class ClassificationRuleParser {
     static final int BYTES_MAX = 64 * 1024;
 
@@ -33,7 +36,7 @@ final class ClassificationRuleParser {
     private static final int PHRASES_MAX = 2_000;
     private static final int DEPTH_MAX = 8;
     private static final int WEIGHT_MAX = 100;
-    /** More than the built-in rules give to a category together. */
+    /** The default weight, which exceeds the combined score of the built-in rules for any category. */
     private static final int WEIGHT_DEFAULT = 25;
 
     private static final int QUOTED_CHARS_MAX = 64;
@@ -43,7 +46,7 @@ final class ClassificationRuleParser {
 
     private ClassificationRuleParser() {}
 
-    /** @throws SynapException INVALID_ARGUMENT, with the line */
+    /** @throws SynapException INVALID_ARGUMENT, with the line number in the message */
     static List<ClassificationRule> read(String text) {
         if (text.getBytes(StandardCharsets.UTF_8).length > BYTES_MAX) {
             throw tooLarge();
@@ -174,7 +177,7 @@ final class ClassificationRuleParser {
                 String quotedKey = key.substring(0, Math.min(key.length(), QUOTED_CHARS_MAX));
                 throw invalidAt(member.getKeyNode(), "'" + quotedKey + "' is no key here; use " + allowedKeys);
             }
-            // An alias would let a small text stand for large rules.
+            // Reject anchors, because alias expansion could bypass the size limit.
             if (member.getValueNode().getAnchor() != null) {
                 throw invalidAt(member.getValueNode(), key + " cannot have an anchor");
             }

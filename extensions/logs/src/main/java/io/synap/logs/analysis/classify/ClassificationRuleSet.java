@@ -10,17 +10,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Rules, with their phrases by first word: matching does not take longer with rules about other words. Immutable. */
+/** A set of rules with phrases indexed by first word, so that unrelated rules do not slow down matching. Immutable. */
 final class ClassificationRuleSet {
     static final String BUILT_IN_TEXT = ClasspathResources.text(ClassificationRuleSet.class, "rules.yaml");
     static final ClassificationRuleSet BUILT_IN =
             new ClassificationRuleSet(ClassificationRuleParser.read(BUILT_IN_TEXT));
 
-    /**
-     * A rule that applies to an entry.
-     *
-     * @param weightFactor of the line in which it matches
-     */
+    /** A rule that matches an entry. @param weightFactor the weight factor of the matching excerpt */
     record Match(ClassificationRule rule, String words, double weightFactor) {
         double weight() {
             return rule.weight() * weightFactor;
@@ -53,7 +49,7 @@ final class ClassificationRuleSet {
         }
     }
 
-    /** These rules first, and then the built-in ones with other ids. */
+    /** Combines project rules with the built-in rules. A project rule overrides the built-in rule with the same id. */
     static ClassificationRuleSet withBuiltIns(List<ClassificationRule> projectRules) {
         if (projectRules.isEmpty()) {
             return BUILT_IN;

@@ -10,19 +10,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The rules and the corrections of a project, in a compacted room that exists from the first of them on. Its methods wait for
- * the server. Immutable.
+ * Stores a project's classification rules and corrections in a compacted room, which is created on the first write.
+ * Methods block. Immutable.
  */
 final class ClassificationRuleStore {
     private static final String RULES = "rules";
     private static final String CORRECTION = "correction";
 
-    /**
-     * The stored state.
-     *
-     * @param rules as the user has sent them
-     * @param corrections the oldest first
-     */
+    /** The stored state. @param rules the rule text as submitted by the user @param corrections ordered oldest first */
     record Content(String rules, List<ClassificationCorrection> corrections) {}
 
     private record StoredRules(String text) {}

@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A line of an entry, or a part of its first line. Immutable.
+ * A weighted piece of a log entry that rules are matched against. Immutable.
  *
- * @param weightFactor by which the weight of a rule is multiplied if it matches here
+ * @param weightFactor multiplies the weight of a rule that matches this excerpt
  */
 record LogEntryExcerpt(NormalizedWords words, double weightFactor) {
     static final double TEMPLATE = 1;
-    /** Values differ between the entries of a pattern. */
+    /** Example text weighs less than the template, because its values vary between entries. */
     static final double EXAMPLE = 0.8;
-    /** The host, the program and the logger. */
+    /** The weight factor of the line header: host, program and logger. */
     static final double HEADER = 0.4;
-    /** The last "Caused by" of a stack trace. */
+    /** The weight factor of the last "Caused by" line of a stack trace. */
     static final double ROOT_CAUSE = 1.3;
 
-    /** As much as a pattern keeps of an example. */
+    /** Equals the length of a pattern's stored example. */
     private static final int EXAMPLE_CHARS_MAX = 1_000;
 
-    /** The frames of Java, Node.js, Python and Go name where an error has passed, and not what it is. */
+    /** Matches Java, Node.js, Python and Go stack frames, which are skipped because they do not describe the error. */
     private static final Pattern FRAME = Pattern.compile("\\s+(at |File \"|\\.\\.\\. |/)");
 
     static List<LogEntryExcerpt> of(String template, String example) {

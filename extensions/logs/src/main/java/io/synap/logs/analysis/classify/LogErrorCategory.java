@@ -16,10 +16,10 @@ public enum LogErrorCategory {
     INFRASTRUCTURE,
     /** Settings, permissions, missing files and versions. */
     CONFIGURATION,
-    /** The services of others, and clients and users. */
+    /** Third-party services, clients and users. */
     EXTERNAL;
 
-    /** In their order. */
+    /** The lower-case names in declaration order. */
     public static final List<String> TEXTS =
             Stream.of(values()).map(LogErrorCategory::text).toList();
 
@@ -27,7 +27,7 @@ public enum LogErrorCategory {
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
-    /** As it is stored and shown. */
+    /** Returns the lower-case name used in storage and in the API. */
     @JsonValue
     public String text() {
         return text;

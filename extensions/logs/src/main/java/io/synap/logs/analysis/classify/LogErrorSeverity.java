@@ -15,7 +15,7 @@ public enum LogErrorSeverity {
     HIGH,
     CRITICAL;
 
-    /** In their order. */
+    /** The lower-case names in declaration order. */
     public static final List<String> TEXTS =
             Stream.of(values()).map(LogErrorSeverity::text).toList();
 
@@ -23,7 +23,7 @@ public enum LogErrorSeverity {
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
-    /** As it is stored and shown. */
+    /** Returns the lower-case name used in storage and in the API. */
     @JsonValue
     public String text() {
         return text;

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The words of a line, as rules compare them: in lower case and without a plural s. Signs separate words, and so do the capitals
- * in {@code NullPointerException}. {@code cannot} and {@code can't} are {@code can not}. Immutable.
+ * A line tokenized for rule matching: lower-cased and without plural s. Splits at punctuation and at camel case, as in
+ * {@code NullPointerException}. Expands {@code cannot} and {@code can't} to {@code can not}. Immutable.
  */
 final class NormalizedWords {
-    /** Further words are not read. */
+    /** Words beyond this limit are ignored. */
     private static final int COUNT_MAX = 200;
 
     private final String text;
@@ -62,7 +62,7 @@ final class NormalizedWords {
         return words.get(index).text();
     }
 
-    /** {@code 4xx} for a number such as 404; else empty. */
+    /** Returns the HTTP status class of a three-digit word, such as {@code 4xx} for 404, or else an empty string. */
     String statusClass(int index) {
         String word = get(index);
         return word.length() == 3 && word.chars().allMatch(Character::isDigit) ? word.charAt(0) + "xx" : "";
@@ -72,7 +72,7 @@ final class NormalizedWords {
         return words.stream().map(Word::text).toList();
     }
 
-    /** The text of the words from one index to before another. */
+    /** Returns the original text of the words in [from, to). */
     String original(int from, int to) {
         return text.substring(words.get(from).start(), words.get(to - 1).end());
     }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A pattern's category and severity. Immutable.
  *
- * @param confidence from 0 to 1: the share of the evidence that is for the category. It is no probability
- * @param evidence that for the category first, the strongest first
+ * @param confidence the fraction of the evidence that supports the category, from 0 to 1; not a probability
+ * @param evidence supporting evidence first, each part by descending weight
  */
 public record PatternClassification(
         LogErrorCategory category, LogErrorSeverity severity, double confidence, List<Evidence> evidence) {
@@ -15,10 +15,11 @@ public record PatternClassification(
             new PatternClassification(LogErrorCategory.NONE, LogErrorSeverity.NONE, 0, List.of());
 
     /**
-     * One reason for a category, a severity or both.
+     * One piece of evidence for a category, a severity or both.
      *
-     * @param rule the id of a rule, {@code level}, or {@code correction:} or {@code similar:} and the id of a corrected pattern
-     * @param matched the words as the log has them; for {@code similar:} the words that both templates have
+     * @param rule a rule id, {@code level}, or a corrected pattern's id prefixed with {@code correction:} or
+     *     {@code similar:}
+     * @param matched the matching log text; for {@code similar:}, the words shared by both templates
      */
     public record Evidence(
             String rule,

@@ -15,25 +15,35 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Classifies patterns by the rules and the corrections that a project had at one moment. Immutable, thread-safe. */
+/**
+ * Classifies patterns with a snapshot of a project's rules and corrections. Matching rules and corrections contribute
+ * weighted evidence, and the highest-scoring category wins unless the pattern's own correction sets one. Immutable,
+ * thread-safe.
+ */
 public final class PatternClassifier {
-    /** A rule of this weight names a cause, so its words report a failure also at the level info or without a level. */
+    /**
+     * A rule of at least this weight identifies a cause, so its match indicates a failure even at INFO or without a
+     * level.
+     */
     private static final int CAUSE_WEIGHT = 7;
 
     private static final double CORRECTION_WEIGHT = 100;
-    /** Of a correction for a template with the same words. It falls with the square of the similarity. */
+    /** The weight of a correction for a similar template, scaled by the square of the similarity. */
     private static final double SIMILAR_WEIGHT = 36;
-    /** Any evidence for a severity outweighs the level, so a distant template gives none. */
+    /** The minimum similarity for inheriting a corrected severity, which overrides the log level. */
     private static final double SEVERITY_SIMILARITY = 0.5;
-    /** "opened" and "failed" can be the only difference, so only a close template decides whether there is an error at all. */
+    /**
+     * The minimum similarity for deciding whether a pattern is an error at all. Templates may differ only in "opened"
+     * and "failed".
+     */
     private static final double CLOSE_SIMILARITY = 0.75;
-    /** Counts against every category, so that weak evidence gives a low confidence. */
+    /** Added to the denominator, so that weak evidence yields low confidence. */
     private static final double CONFIDENCE_SMOOTHING = 2;
 
     private static final int EVIDENCE_MAX = 8;
     private static final int MATCHED_CHARS_MAX = 200;
 
-    /** Without the rules and corrections of a project. */
+    /** A classifier with only the built-in rules. */
     public static final PatternClassifier BUILT_IN = new PatternClassifier(List.of(), List.of());
 
     private final ClassificationRuleSet rules;
@@ -58,21 +68,21 @@ public final class PatternClassifier {
     }
 
     /**
-     * Classifies a pattern. It finds the pattern's own correction by the template.
+     * Classifies a pattern, looking up its correction by template.
      *
-     * @param level the most severe one of its entries
-     * @param example a whole entry with its stack trace; may be empty
+     * @param level the highest log level of the pattern's entries
+     * @param example a complete entry with its stack trace; may be empty
      */
     public PatternClassification classify(String template, String level, String example) {
         return classify(List.of(), template, level, example);
     }
 
-    /** The ids under which patterns were corrected. Some can be former ones. */
+    /** Returns the ids of the corrected patterns, which may include former ids. */
     public List<String> correctedIds() {
         return corrections.ids();
     }
 
-    /** Classifies a stored pattern, as its details show it. */
+    /** Classifies a stored pattern by its ids, template, level and example. */
     public PatternClassification classify(PatternWithExample pattern) {
         return classify(
                 pattern.ids(),
@@ -81,7 +91,10 @@ public final class PatternClassifier {
                 pattern.example().get());
     }
 
-    /** @param ids of the pattern, the present one first; they find its correction also after its template has changed */
+    /**
+     * @param ids the pattern's ids, current id first; they locate its correction even after the template has
+     *     changed
+     */
     public PatternClassification classify(List<String> ids, String template, String level, String example) {
         LogEntryLevel entryLevel = LogEntryLevel.of(level);
         List<LogEntryExcerpt> excerpts = LogEntryExcerpt.of(template, example);
@@ -140,7 +153,7 @@ public final class PatternClassifier {
 
     private static Evidence evidence(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
-        // The program knows better than a general rule that it cannot go on.
+        // A FATAL log level overrides the severity of a built-in rule.
         boolean isOverruled = level == LogEntryLevel.FATAL
                 && ClassificationRuleSet.BUILT_IN.rules().contains(rule);
         double weight = rule.category() == null && rule.severity() == null ? 0 : match.weight();
@@ -185,7 +198,10 @@ public final class PatternClassifier {
                 ordered.stream().limit(EVIDENCE_MAX).toList());
     }
 
-    /** Each further reason counts half as much as the one before, so that many weak ones do not outweigh a cause. */
+    /**
+     * Sums the evidence per category, halving the factor for each successive item, so that many weak matches cannot
+     * outweigh a strong one.
+     */
     private static Map<LogErrorCategory, Double> scores(List<Evidence> strongestFirst) {
         Map<LogErrorCategory, Double> scores = new EnumMap<>(LogErrorCategory.class);
         for (Evidence item : strongestFirst.reversed()) {

@@ -3,11 +3,11 @@ package io.synap.logs.analysis.correlation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A source's clock time minus the reference's. Immutable.
+ * The offset of a source's clock from the reference clock. Immutable.
  *
- * @param offsetMs null if the logs do not show it
+ * @param offsetMs source time minus reference time, or null if unknown
  * @param method {@code reference}, {@code shared_ids}, {@code cross_correlation} or {@code none}
- * @param matches how many ids or events support it
+ * @param matches the number of ids or events that support the estimate
  */
 record ClockSkew(
         @Nullable Long offsetMs, @Nullable Long uncertaintyMs, String method, int matches, String explanation) {
@@ -24,7 +24,7 @@ record ClockSkew(
         return uncertaintyMs == null ? 0 : uncertaintyMs;
     }
 
-    /** This one was measured against a source that has a skew itself. */
+    /** Adds the skew of the intermediate source that this skew was measured against. */
     ClockSkew through(ClockSkew base, String source) {
         return base.equals(REFERENCE)
                 ? this

@@ -36,16 +36,16 @@ final class ClockSkewEstimator {
         private final TraceIdSkewEstimator ids = new TraceIdSkewEstimator();
         private final TimestampBuffer all = new TimestampBuffer();
         private final TimestampBuffer problems = new TimestampBuffer();
-        /** When each pattern came first. These times are free of the periodicity of timers. */
+        /** The first occurrence of each pattern. Unlike other timestamps, these are unaffected by periodic messages. */
         private final Map<String, Long> firstSeenByPattern = new HashMap<>();
-        /** The precision of its times. */
+        /** The precision of the source's timestamps. */
         private long resolutionMillis = 1000;
 
         private Clock(Origin origin) {
             this.origin = origin;
         }
 
-        /** Sets of its times, in the order in which they are tried. */
+        /** Returns the timestamp sets to cross-correlate, in order of preference. */
         private List<long[]> events() {
             return List.of(
                     problems.sorted(),
@@ -62,7 +62,7 @@ final class ClockSkewEstimator {
     private final String idAttribute;
     private final Set<String> limitsReached;
 
-    /** @param idAttribute that has the id of a request; empty for the usual places */
+    /** @param idAttribute the attribute that holds the request id, or empty to detect it automatically */
     ClockSkewEstimator(String idAttribute, Set<String> limitsReached) {
         this.idAttribute = idAttribute;
         this.limitsReached = limitsReached;
@@ -100,9 +100,9 @@ final class ClockSkewEstimator {
     }
 
     /**
-     * All sources with their skews, the reference first.
+     * Returns all sources with their skews, the reference first.
      *
-     * @param reference a source; if none has this id, the one with the most records
+     * @param reference the reference source's id; if unknown, the source with the most records is used
      */
     List<Clock> estimate(String reference, long skewMillisMax, Progress progress) {
         List<Clock> all = clocks.values().stream()
@@ -116,7 +116,7 @@ final class ClockSkewEstimator {
         BiFunction<Clock, Clock, @Nullable ClockSkew> byIds =
                 (base, target) -> target.ids.estimateAgainst(base.ids, Math.max(base.resolutionMillis, target.resolutionMillis));
         CorrelationSkewEstimator estimator = new CorrelationSkewEstimator(skewMillisMax);
-        // Ids are the better evidence, also through a third source.
+        // Prefer shared ids, even via an intermediate source, over cross-correlation.
         for (int nextByIds = 0, nextByEvents = 0; nextByEvents < resolved.size(); ) {
             if (nextByIds < resolved.size()) {
                 resolveAgainst(resolved.get(nextByIds++), all, resolved, byIds, progress);

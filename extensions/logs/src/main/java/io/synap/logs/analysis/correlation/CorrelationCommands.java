@@ -57,7 +57,10 @@ public final class CorrelationCommands {
         handlers.add(LogFindingDescriptors.MULTI_LOG, scanExecutor.handler(this::multiLog));
     }
 
-    /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
+    /**
+     * Returns the request's main and additional projects. Checks permissions first, so that errors do not reveal
+     * whether a project exists.
+     */
     private List<String> projects(ExtensionRequest request) {
         List<String> additional = request.list(PROJECTS, PROJECTS_MAX);
         additional.forEach(project -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", project)));

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the patterns, sources or projects that follow each other. It keeps at most about 45 MB. The order of the records does not
- * matter, unless the result names a limit. Confined to one thread.
+ * Finds pairs of patterns, sources or projects whose records follow each other in time. Uses at most about 45 MB.
+ * Record order does not matter unless a limit is reached. Confined to one thread.
  */
 public final class CorrelationDetector {
     /** The grouping key. */
@@ -30,10 +30,10 @@ public final class CorrelationDetector {
     }
 
     /**
-     * @param lagMillis the longest time between two records that belong together
-     * @param errors whether one of a pair must have errors
-     * @param across whether the two of a pair must be from different projects or sources
-     * @param limit the most pairs in the result
+     * @param lagMillis the maximum delay between two related records
+     * @param errors whether at least one side of a pair must have errors
+     * @param across whether the two sides must come from different projects or sources
+     * @param limit the maximum number of pairs
      */
     public record Options(
             Dimension by,
@@ -43,20 +43,20 @@ public final class CorrelationDetector {
             boolean errors,
             boolean across,
             int limit) {
-        /** Pairs of patterns. */
+        /** Correlates all pairs of patterns. */
         public static final Options DEFAULT =
                 new Options(Dimension.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, false, false, 100);
 
-        /** Pairs with a pattern of errors. */
+        /** Correlates only pairs that include an error pattern. */
         public static final Options ERRORS =
                 new Options(Dimension.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, true, false, 100);
     }
 
     /**
-     * @param correlations the strongest first
-     * @param total with those beyond the limit
-     * @param compared how many patterns, sources or projects
-     * @param limitsReached what was left out to bound the memory and the time, as sentences
+     * @param correlations ordered strongest first
+     * @param total the number of pairs before the limit is applied
+     * @param compared the number of patterns, sources or projects compared
+     * @param limitsReached messages that describe the data skipped because of memory and time limits
      */
     public record Result(
             List<CorrelationFinding> correlations, int total, long records, int compared, List<String> limitsReached) {}
@@ -64,7 +64,9 @@ public final class CorrelationDetector {
     private static final int TIMESTAMPS_MAX = 1_000_000;
     private static final int SUBJECTS_MAX = 20_000;
     private static final int COMPARED_MAX = 150;
-    /** Each further lag is an eighth of the one before. Busy subjects correlate only at a short one. */
+    /**
+     * The number of lags tested, each an eighth of the previous one. High-volume subjects correlate only at short lags.
+     */
     private static final int LAGS = 4;
 
     private static final long LAG_MILLIS_MIN = 10;
@@ -80,7 +82,7 @@ public final class CorrelationDetector {
         final TimestampResolution resolution = new TimestampResolution();
         LogEntryLevel level = LogEntryLevel.UNKNOWN;
         long records;
-        /** Null if the records have several. */
+        /** The subject's only source, or null if it has several. */
         @Nullable
         String source;
 
@@ -110,7 +112,7 @@ public final class CorrelationDetector {
         this.options = options;
     }
 
-    /** The following records are from the project with these patterns. */
+    /** Sets the pattern lookup for the records of the next project. */
     void switchProject(PatternLookup patterns) {
         patternLookup = patterns;
     }
@@ -170,7 +172,7 @@ public final class CorrelationDetector {
         return subject;
     }
 
-    /** @param progress can end the comparison; the result then names that as a limit */
+    /** @param progress can stop the comparison early, which is reported in {@code limitsReached} */
     public Result result(Progress progress) {
         List<SubjectState> candidates = subjects.values().stream()
                 .filter(candidate -> candidate.records >= options.supportMin())
@@ -219,7 +221,7 @@ public final class CorrelationDetector {
                 }
                 SubjectState first = candidates.get(i);
                 SubjectState second = candidates.get(j);
-                // Equal timestamps do not show that two records were closer than their unit.
+                // Lags below the timestamp resolution cannot be measured.
                 long unit = Math.max(first.resolution.millis(), second.resolution.millis());
                 CorrelationFinding finding = i != j && lagMillis >= unit && matchesOptions(first, second)
                         ? tester.test(toSubject(first), timelines.get(i), toSubject(second), timelines.get(j), unit)

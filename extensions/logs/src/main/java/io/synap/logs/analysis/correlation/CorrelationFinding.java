@@ -3,17 +3,17 @@ package io.synap.logs.analysis.correlation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two things that occur together more often than chance explains. Immutable.
+ * Two subjects that co-occur more often than expected by chance. Immutable.
  *
- * @param support how many episodes of the first were followed by the second within {@code withinMs}
- * @param episodes of the first; records with pauses of at most {@code withinMs} are one episode
- * @param confidence the support as a share of the episodes
- * @param expected the support that chance would give
- * @param lift the support as a multiple of that
- * @param lagMs the median time from the first to the second
- * @param direction {@code first_leads}, or {@code unclear}
- * @param score the evidence as a multiple of what the sensitivity demands; at least 1
- * @param exampleMs the time of an episode that was followed
+ * @param support the number of episodes of {@code first} followed by {@code second} within {@code withinMs}
+ * @param episodes the number of episodes of {@code first}; records at most {@code withinMs} apart form one episode
+ * @param confidence support divided by episodes
+ * @param expected the support expected by chance
+ * @param lift support divided by expected
+ * @param lagMs the median delay from first to second
+ * @param direction {@code first_leads} or {@code unclear}
+ * @param score the evidence relative to the sensitivity's threshold; at least 1
+ * @param exampleMs the time of one supporting episode
  */
 public record CorrelationFinding(
         Subject first,
@@ -29,11 +29,7 @@ public record CorrelationFinding(
         double score,
         long exampleMs,
         String explanation) {
-    /**
-     * A pattern, a source or a project. Immutable.
-     *
-     * @param level the most severe one of its records
-     */
+    /** A pattern, source or project. Immutable. @param level the highest log level of its records */
     public record Subject(
             String project,
             @Nullable String source,

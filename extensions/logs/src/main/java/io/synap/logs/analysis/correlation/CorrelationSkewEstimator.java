@@ -7,13 +7,13 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a skew by cross-correlation: among all differences between the times of two logs, one is far more frequent than its
- * neighbours. A shared periodicity gives a wide hill and a timer gives many peaks; neither counts. Immutable.
+ * Estimates clock skew by cross-correlation: it looks for a single sharp peak in the pairwise timestamp differences of
+ * two logs. Broad peaks from shared load cycles and repeated peaks from timers are rejected. Immutable.
  */
 final class CorrelationSkewEstimator {
     private static final int DIFFERENCES_MAX = 400_000;
     private static final int MATCHES_MIN = 5;
-    /** A peak is compared with so many of its widths on each side. */
+    /** The background rate is measured over this many peak widths on each side. */
     private static final int BACKGROUND_WIDTHS = 8;
     /** The false positive rate for two unrelated logs. */
     private static final double FALSE_POSITIVE_RATE = 1e-4;
@@ -21,7 +21,7 @@ final class CorrelationSkewEstimator {
     private static final long WIDTH_MILLIS_MIN = 8;
     private static final long WIDTH_MILLIS_MAX = 32_768;
 
-    /** @param score at least 1 if chance does not explain it */
+    /** @param score at least 1 if the peak is statistically significant */
     private record Peak(long offsetMillis, long widthMillis, int count, double background, double score) {}
 
     private static final Peak NO_PEAK = new Peak(0, 0, 0, 0, 0);
@@ -43,7 +43,7 @@ final class CorrelationSkewEstimator {
                     TimestampBuffer.onsets(target, 2 * width),
                     skewMillisMax + (BACKGROUND_WIDTHS + 1) * width);
             Peak peak = findPeak(differences, width, NO_PEAK);
-            // A wider peak says less, so it must explain clearly more events.
+            // A wider peak is less precise, so it must explain clearly more events.
             if (peak.score() > Math.max(1, best.score()) && peak.count() - peak.background() > 1.3 * best.count()) {
                 Peak runnerUp = findPeak(differences, width, peak);
                 best = runnerUp.count() - runnerUp.background() < (peak.count() - peak.background()) / 2
@@ -64,7 +64,7 @@ final class CorrelationSkewEstimator {
                                 + "; this includes any delay between cause and effect.");
     }
 
-    /** Ascending. If there are too many, only some times of the base are used. */
+    /** Returns the sorted pairwise differences. Samples the base timestamps if there are too many pairs. */
     private static long[] differences(long[] base, long[] target, long distanceMillisMax) {
         long pairCount = Arrays.stream(base)
                 .map(millis ->
@@ -83,7 +83,7 @@ final class CorrelationSkewEstimator {
         return sorted;
     }
 
-    /** The highest one that is not near the given one. */
+    /** Returns the highest-scoring peak that is not near {@code excluded}. */
     private Peak findPeak(long[] differences, long width, Peak excluded) {
         double logOdds = Math.log(Math.max(1, 4.0 * (double) skewMillisMax / (double) width) / FALSE_POSITIVE_RATE);
         Peak best = NO_PEAK;
@@ -97,7 +97,7 @@ final class CorrelationSkewEstimator {
             double background = (Math.max(from - before, after - to) + 1.0) / BACKGROUND_WIDTHS;
             boolean isNear = excluded.count() > 0 && Math.abs(middle - excluded.offsetMillis()) <= 3 * width;
             if (count >= MATCHES_MIN && count > 1.2 * background && Math.abs(middle) <= skewMillisMax && !isNear) {
-                // The background is an estimate too.
+                // Use a two-sample test, because the background rate is also an estimate.
                 double mean = (count + BACKGROUND_WIDTHS * background) / (BACKGROUND_WIDTHS + 1);
                 double score = (RobustStatistics.surprise(count, mean)
                                 + BACKGROUND_WIDTHS * RobustStatistics.surprise(background, mean))

@@ -36,8 +36,8 @@ final class MultiSourceTimeline {
             List<Long> errors) {}
 
     /**
-     * @param timeMs on the common timeline
-     * @param count how many records of its pattern it stands for
+     * @param timeMs the time on the common timeline
+     * @param count the number of records of the pattern that this entry represents
      */
     record Entry(
             long timeMs,
@@ -117,7 +117,7 @@ final class MultiSourceTimeline {
 
     void add(Found record) {
         Counts lane = lanes.get(Origin.of(record));
-        // A record can have arrived since the clocks were compared.
+        // Skip records that arrived after the skew estimation pass.
         if (lane == null
                 || record.entry().continuation()
                 || record.timeMillis() < lane.clock.firstMillis
@@ -152,7 +152,10 @@ final class MultiSourceTimeline {
         }
     }
 
-    /** The first of each warning and error, then their repeats, and then the other patterns, the rarest first. */
+    /**
+     * Ranks the entries: first occurrences of errors and warnings, then their repeats, then other patterns, rarest
+     * first.
+     */
     private List<Key> ranked() {
         List<Map.Entry<Key, Entry>> entries = new ArrayList<>(candidates.entrySet());
         entries.sort(Comparator.comparingLong(

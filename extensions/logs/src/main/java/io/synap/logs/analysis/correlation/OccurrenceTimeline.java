@@ -4,11 +4,11 @@ import io.synap.logs.analysis.anomaly.RobustStatistics;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** A subject's times, prepared for one lag. Immutable. */
+/** A subject's timestamps, preprocessed for correlation tests at one lag. Immutable. */
 final class OccurrenceTimeline {
     private static final long DAY_MILLIS = 86_400_000;
     private static final int COMPARED_DAYS = 3;
-    /** Chance is judged from so many lags before and after a time, and from no more than half an hour if the lag allows. */
+    /** The background rate is measured over this many lags on each side, capped at half an hour if the lag allows. */
     private static final int WINDOW_LAGS = 50;
 
     private static final long WINDOW_MILLIS_MAX = 1_800_000;
@@ -16,12 +16,12 @@ final class OccurrenceTimeline {
 
     final long[] times;
     final long lagMillis;
-    /** The starts of its episodes. */
+    /** The start time of each episode. */
     final long[] onsets;
-    /** It has all times from this one on. */
+    /** The timestamps are complete from this time on. */
     final long sinceMillis;
 
-    /** For each time: for how long before it the next record was at most a lag away. */
+    /** Prefix sums: the total time up to each timestamp during which the next record was at most one lag away. */
     private final long[] coveredMillis;
 
     OccurrenceTimeline(TimestampBuffer timestamps, long lagMillis) {
@@ -36,12 +36,12 @@ final class OccurrenceTimeline {
         }
     }
 
-    /** At most so many of its onsets from a time on. */
+    /** Returns up to {@code max} evenly sampled onsets at or after a time. */
     long[] sampleOnsets(long fromMillis, int max) {
         return TimestampBuffer.sample(onsets, TimestampBuffer.lowerBound(onsets, fromMillis), max);
     }
 
-    /** The delay until the next record; more than the lag if there is none. */
+    /** Returns the delay until the next record, or {@code Long.MAX_VALUE} if there is none. */
     long millisUntilNext(long millis) {
         int next = TimestampBuffer.lowerBound(times, millis);
         return next == times.length ? Long.MAX_VALUE : times[next] - millis;
@@ -54,8 +54,8 @@ final class OccurrenceTimeline {
     }
 
     /**
-     * The chance that a record follows within the lag, from the rate around this time. So a shared periodicity counts
-     * as chance.
+     * Estimates from the local rate the probability that a record follows within the lag. This controls for shared load
+     * cycles.
      */
     double chanceAround(long millis, long startMillis, long endMillis) {
         long windowMillis = Math.max(WINDOW_LAGS_MIN * lagMillis, Math.min(WINDOW_LAGS * lagMillis, WINDOW_MILLIS_MAX));
@@ -64,7 +64,10 @@ final class OccurrenceTimeline {
         return (double) (coveredBefore(to) - coveredBefore(from)) / (double) (to - from);
     }
 
-    /** The same from the few lags on each side, without the time itself. So a shared burst counts as chance. */
+    /**
+     * Like {@link #chanceAround}, but uses only a few adjacent lags and excludes the time itself. This controls for
+     * shared bursts.
+     */
     double chanceBeside(long millis) {
         long before = coveredBefore(millis - 2 * lagMillis) - coveredBefore(millis - WINDOW_LAGS_MIN * lagMillis);
         long after = coveredBefore(millis + WINDOW_LAGS_MIN * lagMillis) - coveredBefore(millis + 2 * lagMillis);
@@ -79,7 +82,7 @@ final class OccurrenceTimeline {
         return Math.max(next == 0 ? 0 : coveredMillis[next - 1], coveredMillis[next] - (times[next] - millis));
     }
 
-    /** The same from the same time on other days, which knows what runs by the clock. */
+    /** Like {@link #chanceAround}, but uses the same time on other days. This controls for scheduled jobs. */
     double chanceOnOtherDays(long millis, long startMillis, long endMillis) {
 
         return IntStream.rangeClosed(-COMPARED_DAYS, COMPARED_DAYS)
@@ -92,7 +95,7 @@ final class OccurrenceTimeline {
                 .orElse(0);
     }
 
-    /** Whether its episodes come at a fixed interval. Two such timers keep their distance without knowing of each other. */
+    /** Whether the episodes are periodic. Two independent timers keep a constant offset and would appear correlated. */
     boolean isTimer() {
         double[] pauses = IntStream.range(1, onsets.length)
                 .mapToDouble(i -> (double) (onsets[i] - onsets[i - 1]))

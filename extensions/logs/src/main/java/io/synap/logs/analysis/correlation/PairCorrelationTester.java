@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tests whether one subject precedes another. Immutable.
  *
- * @param startMillis the time of the first record of all
- * @param logOdds the evidence that a pair needs
+ * @param startMillis the time of the earliest record overall
+ * @param logOdds the significance threshold
  */
 record PairCorrelationTester(long startMillis, long endMillis, int supportMin, double logOdds) {
     private static final int SAMPLE_MAX = 200;
     private static final double LIFT_MIN = 2;
-    /** The share of the cases with one order that makes it the likely one. */
+    /** The fraction of cases that must agree on the order to report a direction. */
     private static final double LEADING_FRACTION_MIN = 0.75;
 
     @Nullable
@@ -26,7 +26,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
         }
         long[] onsets = firstTimes.sampleOnsets(secondTimes.sinceMillis, Integer.MAX_VALUE);
         long[] followed = followed(onsets, secondTimes);
-        // A range of whole timestamps includes both its ends, so chance has one more unit.
+        // A range of discrete timestamps includes both ends, so the effective window is one unit wider.
         double resolutionFactor = (double) (secondTimes.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
                 / (double) secondTimes.lagMillis;
         double expectedNearby = resolutionFactor * expected(onsets, secondTimes);
@@ -85,14 +85,14 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
         long later = Arrays.stream(followed)
                 .filter(onset -> secondTimes.millisUntilNext(onset) < secondTimes.millisSinceLast(onset))
                 .count();
-        // Some of the earlier ones are there by chance.
+        // Discount the reversed cases that are expected by chance.
         return (double) later >= LEADING_FRACTION_MIN * ((double) later + Math.max(0, (double) earlier - expected));
     }
 
-    /** A sample rules out most pairs. */
+    /** A cheap prefilter that rules out most pairs on a sample. */
     private boolean isPromising(OccurrenceTimeline firstTimes, OccurrenceTimeline secondTimes) {
         if (firstTimes.onsets.length > SAMPLE_MAX && secondTimes.onsets.length < firstTimes.onsets.length / 10) {
-            // A sample of the first would miss a second that is much rarer.
+            // Sample the second subject if it is much rarer, because a sample of the first would miss it.
             return Arrays.stream(secondTimes.sampleOnsets(firstTimes.sinceMillis, SAMPLE_MAX))
                             .filter(onset -> firstTimes.millisSinceLast(onset) <= firstTimes.lagMillis)
                             .count()
@@ -121,7 +121,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
         return Math.max(sum, 1e-3);
     }
 
-    /** The chance of so many hits is at most e to the minus this (the bound of Chernoff). */
+    /** Returns the Chernoff exponent: the probability of this many hits is at most exp(-result). */
     private static double evidence(int hits, double expected, int trials) {
         return hits <= expected
                 ? 0

@@ -3,13 +3,13 @@ package io.synap.logs.analysis.correlation;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** Timestamps in milliseconds. When there are too many, it keeps the latest. Confined to one thread. */
+/** A growable set of millisecond timestamps that drops the oldest when it is shrunk. Confined to one thread. */
 final class TimestampBuffer {
     private long[] times = new long[2];
     private int size;
     private long sinceMillis = Long.MIN_VALUE;
 
-    /** Returns by how many places it has grown. */
+    /** Adds a timestamp and returns the increase in capacity. */
     int add(long millis) {
         if (millis < sinceMillis) {
             return 0;
@@ -27,12 +27,12 @@ final class TimestampBuffer {
         return times.length;
     }
 
-    /** It has all times from this one on. */
+    /** Returns the time from which no timestamp has been dropped. */
     long sinceMillis() {
         return sinceMillis;
     }
 
-    /** Frees half of its places. */
+    /** Halves the capacity, dropping the oldest timestamps if necessary. */
     void halve() {
         int capacity = Math.max(2, times.length / 2);
         compact();
@@ -44,25 +44,25 @@ final class TimestampBuffer {
 
     private void compact() {
         Arrays.sort(times, 0, size);
-        int kept = 0;
+        int distinctCount = 0;
         for (int i = 0; i < size; i++) {
-            if (kept == 0 || times[i] != times[kept - 1]) {
-                times[kept++] = times[i];
+            if (distinctCount == 0 || times[i] != times[distinctCount - 1]) {
+                times[distinctCount++] = times[i];
             }
         }
-        size = kept;
+        size = distinctCount;
     }
 
-    /** Ascending, and each once. */
+    /** Returns the distinct timestamps in ascending order. */
     long[] sorted() {
         compact();
         return Arrays.copyOf(times, size);
     }
 
-    /** The index of the first of these ascending times that is not before this one. */
+    /** Returns the index of the first sorted timestamp at or after {@code millis}. */
     static int lowerBound(long[] times, long millis) {
-        int found = Arrays.binarySearch(times, millis);
-        return found >= 0 ? found : -found - 1;
+        int searchResult = Arrays.binarySearch(times, millis);
+        return searchResult >= 0 ? searchResult : -searchResult - 1;
     }
 
     /** The times that follow a pause of more than this length. */
@@ -73,7 +73,7 @@ final class TimestampBuffer {
                 .toArray();
     }
 
-    /** At most so many of the times from an index on, evenly spread. */
+    /** Returns up to {@code max} evenly spaced elements, starting at index {@code from}. */
     static long[] sample(long[] times, int from, int max) {
         long length = (long) times.length - from;
         long[] sample = new long[(int) Math.min(length, max)];

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times at which a source logged trace and request ids. It keeps those with the lowest hashes, so that all sources
- * keep the same ones. Confined to one thread.
+ * Estimates clock skew from trace and request ids that two sources both logged. Retains the ids with the lowest hashes
+ * (bottom-k sampling), so that all sources sample the same ids. Confined to one thread.
  */
 final class TraceIdSkewEstimator {
     private static final int IDS_MAX = 4000;
@@ -40,7 +40,7 @@ final class TraceIdSkewEstimator {
 
     private final TreeMap<Long, Span> spans = new TreeMap<>();
 
-    /** @param attribute that has the id; empty for the usual places */
+    /** @param attribute the attribute that holds the id, or empty to detect it automatically */
     void add(ParsedLogEntry entry, long millis, String attribute) {
         String id = attribute.isEmpty() ? extractId(entry) : entry.fields().getOrDefault(attribute, "");
         if (id.isEmpty() || id.equals("-")) {
@@ -72,10 +72,10 @@ final class TraceIdSkewEstimator {
     }
 
     /**
-     * Compares the middles of the times that both have logged for an id. If one calls the other and logs before and after that,
-     * the middles differ by at most half the difference of the lengths.
+     * Compares the midpoints of each shared id's time spans. If the caller's span encloses the callee's, the error is
+     * at most half their difference in length.
      *
-     * @param resolutionMillis the precision of the times
+     * @param resolutionMillis the timestamp precision
      */
     @Nullable
     ClockSkew estimateAgainst(TraceIdSkewEstimator base, long resolutionMillis) {

@@ -1,4 +1,4 @@
-/** Finds what occurs together in logs, and puts several logs on one timeline. */
+/** Finds temporal correlations in logs, estimates clock skew, and merges several logs onto one timeline. */
 @NullMarked
 package io.synap.logs.analysis.correlation;
 

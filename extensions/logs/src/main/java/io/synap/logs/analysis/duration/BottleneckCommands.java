@@ -12,7 +12,7 @@ import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
 
-/** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
+/** Handles the synchronous command that finds bottlenecks in a project's records. Thread-safe. */
 public final class BottleneckCommands {
     private static final int LIMIT_DEFAULT = 20;
 

@@ -17,20 +17,20 @@ import java.util.Map;
  * records does not matter. Confined to one thread.
  */
 public final class BottleneckDetector {
-    /** Each takes at most 20 KB. */
+    /** The series limit. A series takes at most 20 KB. */
     static final int SERIES_MAX = (int) LogFindingDescriptors.FINDING_LIMIT.max();
 
     private static final MathContext DIGITS = new MathContext(5);
-    /** So that a duration of 0 has a logarithm. */
+    /** Substituted for a duration of 0, whose logarithm is undefined. */
     public static final double ZERO_MILLIS = 0.5;
 
-    /** @param factor from the first step to the last, along the trend */
+    /** @param factor the ratio of the last bucket to the first along the fitted trend */
     public record Trend(String direction, double factor) {}
 
-    /** A change of the level, with the geometric means before and after it. */
+    /** A change point, with the geometric means before and after it. */
     public record Change(long timeMs, double beforeMs, double afterMs) {}
 
-    /** @param share of the total of all durations */
+    /** @param share this series' fraction of the total duration of all series */
     public record Bottleneck(
             String patternId,
             String template,
@@ -46,9 +46,9 @@ public final class BottleneckDetector {
             List<Change> changePoints) {}
 
     /**
-     * @param bottlenecks the greatest total first
-     * @param series how many there are, also beyond the limit of the list
-     * @param omittedDurations those that were not counted, because there were too many series
+     * @param bottlenecks ordered by descending total duration
+     * @param series the number of series before the limit is applied
+     * @param omittedDurations the number of durations dropped because of the series limit
      */
     public record Result(List<Bottleneck> bottlenecks, int series, long omittedDurations) {}
 
@@ -117,7 +117,7 @@ public final class BottleneckDetector {
                 trend.changes());
     }
 
-    /** To five digits. */
+    /** Rounds to five significant digits. */
     public static double rounded(double value) {
         return BigDecimal.valueOf(value).round(DIGITS).doubleValue();
     }

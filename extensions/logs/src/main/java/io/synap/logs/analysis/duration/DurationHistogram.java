@@ -5,15 +5,16 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * The distribution of durations. Each bucket is 1.5 % wider than the one before, so a percentile is within 0.75 % of the
- * exact one. From a nanosecond to {@link DurationExtractor#MILLIS_MAX} there are 2,400 buckets. Confined to one thread.
+ * A mergeable histogram of durations with logarithmic buckets. Each bucket is 1.5 % wider than the previous one, so
+ * percentiles have a relative error of at most 0.75 %. 2,400 buckets cover one nanosecond to
+ * {@link DurationExtractor#MILLIS_MAX}. Confined to one thread.
  */
 public final class DurationHistogram {
     private static final double LOG_GROWTH = Math.log(1.015);
     private static final double MILLIS_MIN = 1e-6;
     private static final int SPARE_BUCKETS = 32;
 
-    /** Below that of {@link #MILLIS_MIN}. */
+    /** The base for delta-encoded bucket indexes. It is below the index of {@link #MILLIS_MIN}. */
     private static final int LOWEST_BUCKET = -1000;
 
     private long[] buckets = new long[0];
@@ -52,7 +53,7 @@ public final class DurationHistogram {
         }
     }
 
-    /** Writes the buckets that are not empty, each after its distance from the one before. */
+    /** Serializes the totals, then each non-empty bucket as an index delta and a count. */
     public void write(ByteArrayOutputStream out) {
         out.writeBytes(ByteBuffer.allocate(3 * Double.BYTES)
                 .putDouble(total)
@@ -70,7 +71,7 @@ public final class DurationHistogram {
         }
     }
 
-    /** Adds the rest of the buffer, which {@link #write} has written. That loses no precision. */
+    /** Losslessly merges a histogram serialized by {@link #write}, consuming the rest of the buffer. */
     public void merge(ByteBuffer in) {
         total += in.getDouble();
         min = Math.min(min, in.getDouble());
@@ -84,7 +85,7 @@ public final class DurationHistogram {
         }
     }
 
-    /** The heap of its buckets. */
+    /** Returns the heap size of the bucket array. */
     public int bytes() {
         return buckets.length * Long.BYTES;
     }
@@ -101,7 +102,7 @@ public final class DurationHistogram {
         return max;
     }
 
-    /** The least value that is not exceeded by this many percent of all. */
+    /** Returns the approximate nearest-rank percentile. */
     public double percentile(int percent) {
         long remaining = Math.ceilDiv(count * percent, 100) - zeros;
         for (int i = 0; i < buckets.length && remaining > 0; i++) {

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * The trend of a duration over time. It works on the mean logarithm of each step, so a few slow calls change little,
- * and changes are factors. Immutable.
+ * Detects trends and change points in a duration series. Uses the mean logarithm of each time bucket, which dampens
+ * outliers and expresses changes as ratios. Immutable.
  */
 final class DurationTrend {
     private static final int TREND_BUCKETS_MIN = 8;
-    /** Chance exceeds it once in 1,000 series. */
+    /** The z-score threshold for a trend (p = 0.001). */
     private static final double TREND_DEVIATIONS = 3.3;
 
     private static final double TREND_FACTOR_MIN = 1.2;
     private static final int SEGMENT_BUCKETS_MIN = 3;
-    /** It is high because the best of many places is tested. */
+    /** The z-score threshold for a change point. It is high because the best of many candidates is tested. */
     private static final double CHANGE_DEVIATIONS = 5;
 
     private static final double CHANGE_FACTOR_MIN = 1.25;
@@ -24,7 +24,7 @@ final class DurationTrend {
     private final long[] starts;
     private final double[] meanLogarithms;
 
-    /** @param sums with the sums of logarithms */
+    /** @param sums the sum of log durations per bucket */
     DurationTrend(TimeBucketSums sums) {
         SortedMap<Long, TimeBucketSums.Bucket> buckets = sums.byStart();
         starts = buckets.keySet().stream().mapToLong(start -> start).toArray();
@@ -33,7 +33,7 @@ final class DurationTrend {
                 .toArray();
     }
 
-    /** The test of Mann and Kendall decides, and the median of all slopes (Theil and Sen) gives the factor. */
+    /** Detects a trend with the Mann-Kendall test and measures it with the Theil-Sen estimator. */
     BottleneckDetector.Trend trend() {
         int size = meanLogarithms.length;
         if (size < TREND_BUCKETS_MIN) {
@@ -57,7 +57,7 @@ final class DurationTrend {
                 !hasTrend ? "steady" : change > 0 ? "rising" : "falling", BottleneckDetector.rounded(Math.exp(change)));
     }
 
-    /** By binary segmentation. The levels are those between a change and its neighbours. */
+    /** Finds change points by binary segmentation, each with the means of its two adjacent segments. */
     List<BottleneckDetector.Change> changes() {
         List<Integer> bounds = new ArrayList<>(List.of(0));
         split(0, meanLogarithms.length, bounds);
@@ -86,7 +86,7 @@ final class DurationTrend {
                 explained = squares;
             }
         }
-        // What a straight line explains better is a trend.
+        // If a linear fit explains more variance, this is a trend and not a change point.
         if (best >= 0
                 && explained > CHANGE_DEVIATIONS * CHANGE_DEVIATIONS * noise(from, to)
                 && explained > explainedByLine(from, to)) {
@@ -96,7 +96,7 @@ final class DurationTrend {
         }
     }
 
-    /** The variance, from the differences of neighbours, to which a change of the level adds little. */
+    /** Estimates the variance from successive differences, which are barely affected by a level shift. */
     private double noise(int from, int to) {
         double squares = 0;
         for (int i = from + 1; i < to; i++) {

@@ -6,17 +6,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A count and a sum for each time step. The steps get wider when too many are in use, so a single wrong time does not
- * widen them. The order of the values does not matter. Confined to one thread.
+ * A count and a sum per time bucket. Buckets widen when too many are occupied, so a single outlier timestamp does not
+ * coarsen them. Insertion order does not matter. Confined to one thread.
  */
 public final class TimeBucketSums {
     public static final int BUCKETS_MAX = 120;
 
-    /** Each divides the next. After the last one, widths double. */
+    /** The bucket widths, each dividing the next. Beyond the last one, widths double. */
     private static final long[] WIDTH_SECONDS = {1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400
     };
 
-    /** One step's count and sum. */
+    /** The count and sum of one time bucket. */
     public static final class Bucket {
         private long count;
         private double sum;
@@ -54,7 +54,7 @@ public final class TimeBucketSums {
         return widthMillis;
     }
 
-    /** The steps that have values, by their start. */
+    /** Returns the non-empty buckets by start time. */
     public SortedMap<Long, Bucket> byStart() {
         return new TreeMap<>(buckets);
     }

@@ -21,9 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Declares the commands of the knowledge base, and executes those that read. Thread-safe. */
+/** Registers the knowledge base commands and handles the read-only ones. Thread-safe. */
 public final class KnowledgeCommands {
-    /** A row of a list. It reads its entry only if a filter or the page needs that. */
+    /** A list row that loads its entry lazily, when a filter or the page needs it. */
     private record Row(EntryLoader loader, KnowledgeEntrySummary summary, String id) {
         KnowledgeEntry entry() {
             return loader.load(summary);
@@ -34,7 +34,7 @@ public final class KnowledgeCommands {
     private final class EntryLoader {
         private Map<KnowledgeEntrySummary, KnowledgeEntry> last = Map.of();
 
-        /** An empty one if it was removed during the listing. */
+        /** Loads an entry, or returns a blank one if it was removed during the listing. */
         KnowledgeEntry load(KnowledgeEntrySummary entrySummary) {
             KnowledgeEntry entry = last.get(entrySummary);
             if (entry == null) {
@@ -113,7 +113,10 @@ public final class KnowledgeCommands {
         return request -> ExtensionReply.of(knowledgeStore.change(request.project(), () -> change.apply(request)));
     }
 
-    /** The answer has the entry, or the template of a pattern, which a key that only ships or configures must not see. */
+    /**
+     * Also requires read permission, because the reply contains the entry or a pattern template, which ingest-only and
+     * configure-only keys must not see.
+     */
     private ExtensionHandler readWriteHandler(Function<ExtensionRequest, JsonNode> change) {
         return writeHandler(request -> {
             request.caller().require(Permission.READ, request.project());
@@ -164,7 +167,7 @@ public final class KnowledgeCommands {
 
     private ExtensionReply versions(ExtensionRequest request) {
         String project = store.projectId(request);
-        // The id of the path is no filter.
+        // The {@code id} path parameter is not a filter.
         ObjectNode filters = request.arguments().deepCopy().without("id");
         return VERSION_FIELDS.query(
                 request.withArguments(filters), knowledgeStore.versions(editor.getOwnEntry(request)), entry -> entry.toJsonFor(project));

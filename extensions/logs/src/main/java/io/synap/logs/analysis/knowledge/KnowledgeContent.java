@@ -13,10 +13,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * An entry's user-written fields. A text that is not given is empty. Immutable.
+ * The user-written fields of a knowledge entry. Missing strings are empty. Immutable.
  *
- * @param template of a message, with {@code <*>} for its variables
- * @param example a message
+ * @param template a message template with {@code <*>} wildcards
+ * @param example an example message
  */
 record KnowledgeContent(
         String title,
@@ -50,7 +50,7 @@ record KnowledgeContent(
     }
 
     /**
-     * With those of its fields that the object has.
+     * Returns a validated copy with the JSON object's fields applied.
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT
      */
@@ -105,7 +105,7 @@ record KnowledgeContent(
         }
         for (JsonNode value : values) {
             if (!value.isTextual() || !isValid.test(value.textValue())) {
-                // Only its start, because a refused link can have a password.
+                // Quote only a prefix, because a rejected link may contain a password.
                 throw ExtensionRequest.invalid(rule + "; one starts with " + TextTruncation.truncate(value.toString(), 9));
             }
         }

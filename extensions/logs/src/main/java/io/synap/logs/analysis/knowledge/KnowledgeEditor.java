@@ -48,12 +48,12 @@ final class KnowledgeEditor {
                 "the project has no entry with the id '" + TextTruncation.truncate(request.text(ID), 64) + "'");
     }
 
-    /** An entry of the project, also a deleted one. */
+    /** Returns the project's own entry, even if it is soft-deleted. */
     KnowledgeEntrySummary getOwnEntry(ExtensionRequest request) {
         return knowledgeStore.find(request.project(), request.text(ID)).orElseThrow(() -> notFound(request));
     }
 
-    /** An entry of the project or a public one, which is not deleted. */
+    /** Returns a non-deleted entry that belongs to the project or is public. */
     KnowledgeEntry getVisibleEntry(ExtensionRequest request) {
         String id = request.text(ID);
         return (id.startsWith(KnowledgeEntry.PUBLIC_PREFIX)
@@ -64,7 +64,7 @@ final class KnowledgeEditor {
                 .orElseThrow(() -> notFound(request));
     }
 
-    /** Only the project of an entry can read its versions. */
+    /** Returns the requested version. Only the owning project can read an entry's history. */
     KnowledgeEntry version(ExtensionRequest request) {
         long version = request.integer(VERSION, 0);
         return knowledgeStore
@@ -80,7 +80,7 @@ final class KnowledgeEditor {
     private KnowledgeEntry getForUpdate(ExtensionRequest request, boolean includeDeleted) {
         KnowledgeEntry entry = knowledgeStore
                 .read(getOwnEntry(request))
-                .filter(found -> includeDeleted || found.deletedMs() == 0)
+                .filter(stored -> includeDeleted || stored.deletedMs() == 0)
                 .orElseThrow(() -> notFound(request));
         if (request.integer(EXPECTED_VERSION, entry.version()) != entry.version()) {
             throw new SynapException(
@@ -106,7 +106,10 @@ final class KnowledgeEditor {
         return edit(request, getForUpdate(request, false));
     }
 
-    /** An entry with only ids gets the template of the first. It then fits in other projects, and after an eviction. */
+    /**
+     * Applies the request. An entry with only pattern ids copies the first pattern's template, so that it also matches
+     * in other projects and after eviction.
+     */
     private JsonNode edit(ExtensionRequest request, KnowledgeEntry before) {
         KnowledgeContent content = before.content().with(request.arguments());
         if (!content.patternIds().isEmpty()
@@ -123,7 +126,7 @@ final class KnowledgeEditor {
         return save(request, before, content);
     }
 
-    /** The visibility stays as it is. */
+    /** Restores a deleted entry or an earlier version, keeping the current visibility. */
     JsonNode restore(ExtensionRequest request) {
         KnowledgeEntry before = getForUpdate(request, true);
         ObjectNode former =
@@ -140,7 +143,10 @@ final class KnowledgeEditor {
         return after.toJsonFor(request.project());
     }
 
-    /** @throws SynapException NO_PERMISSION, if it shows something to other projects and the caller may not administer this one */
+    /**
+     * @throws SynapException NO_PERMISSION if the change publishes content and the caller is not a project
+     *     administrator
+     */
     KnowledgeEntry applyContent(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
         KnowledgeEntry after = before.withContent(content, request.caller().user(), store.nowMillis());
         if (content.published() && !after.equals(before)) {

@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * One version of an entry, as it is stored. Immutable.
+ * One stored version of a knowledge entry. Immutable.
  *
- * @param publicId its id for other projects, which says nothing about its own
- * @param version from 1; 0 before it is stored
- * @param updatedBy the user of this version; empty without accounts
- * @param deletedMs 0 if it is not deleted
- * @param votes whether it has helped, by user
+ * @param publicId an opaque id for other projects
+ * @param version starts at 1; 0 before the entry is stored
+ * @param updatedBy the author of this version; empty without user accounts
+ * @param deletedMs the soft-deletion time, or 0
+ * @param votes each user's vote; true means helpful
  */
 record KnowledgeEntry(
         String project,
@@ -26,7 +26,7 @@ record KnowledgeEntry(
         String updatedBy,
         long deletedMs,
         Map<String, Boolean> votes) {
-    /** No other id starts with it. */
+    /** The prefix reserved for public ids. */
     static final String PUBLIC_PREFIX = "public-";
 
     static KnowledgeEntry blank(String project, String id, long now) {
@@ -38,7 +38,7 @@ record KnowledgeEntry(
         return Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
     }
 
-    /** It is not deleted, and has a further version if the content differs. */
+    /** Returns an undeleted copy with this content. The version is incremented if the content differs. */
     KnowledgeEntry withContent(KnowledgeContent newContent, String user, long now) {
         return newContent.equals(content)
                 ? deletedAt(0)
@@ -59,13 +59,13 @@ record KnowledgeEntry(
         return votes.values().stream().filter(vote -> vote == helpful).count();
     }
 
-    /** With the vote of this user, if there is one. */
+    /** Returns the entry as JSON, including this user's vote if there is one. */
     ObjectNode toJsonFor(String viewingProject, String user) {
         Boolean vote = votes.get(user);
         return vote == null ? toJsonFor(viewingProject) : toJsonFor(viewingProject).put("own_vote", vote);
     }
 
-    /** As the readers of a project see it. Those of another project learn nothing of its own. */
+    /** Returns the entry as JSON. For other projects, omits all fields that identify the owning project. */
     ObjectNode toJsonFor(String viewingProject) {
         boolean isOwn = viewingProject.equals(project);
         ObjectNode json = SnakeCaseJson.object().put("id", isOwn ? id : publicId);

@@ -13,15 +13,15 @@ final class KnowledgeEntrySummary {
     final boolean isPublic;
     final boolean isDeleted;
     final List<String> patternIds;
-    /** Of its versions, the oldest first. Nobody changes it. */
+    /** The event offset of each version, oldest first. Must not be modified. */
     final long[] offsets;
 
-    /** The same for the bytes of their events. */
+    /** The event size of each version in bytes, parallel to {@link #offsets}. */
     final int[] sizes;
 
-    /** By the built-in encoder; null until a suggestion needs it. */
+    /** The embedding from the built-in encoder; null until a suggestion needs it. */
     volatile byte @Nullable [] builtInVector;
-    /** The same by the model. */
+    /** The embedding from the model; null until it is computed. */
     volatile byte @Nullable [] modelVector;
 
     KnowledgeEntrySummary(KnowledgeEntry entry, long[] offsets, int[] sizes) {
@@ -37,7 +37,7 @@ final class KnowledgeEntrySummary {
         this.sizes = sizes;
     }
 
-    /** Of its present version. */
+    /** Returns the stored size of the current version. */
     int bytes() {
         return sizes[sizes.length - 1];
     }

@@ -17,11 +17,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Exports and imports entries: their ids and their content, so that the text changes only when an entry does. Immutable. */
+/**
+ * Exports and imports knowledge entries. Only ids and content are included, so an export changes only when an entry is
+ * edited. Immutable.
+ */
 final class KnowledgeImportExport {
     private record Change(KnowledgeEntry before, KnowledgeEntry after) {}
 
-    /** Of an import, and so of a page of an export. */
+    /** The entry limit of an import, and therefore of an export page. */
     private static final int ENTRIES_MAX = 1000;
 
     private static final int PAGE_BYTES = 1 << 20;
@@ -56,7 +59,7 @@ final class KnowledgeImportExport {
         return ExtensionReply.of(count < summaries.size() ? page.put("next", summaries.get(count - 1).id) : page);
     }
 
-    /** It checks all entries before it stores any. */
+    /** Validates all entries before storing any. */
     JsonNode importEntries(ExtensionRequest request) {
         JsonNode entries = request.json(ENTRIES);
         if (!entries.isArray() || entries.size() > ENTRIES_MAX) {

@@ -13,22 +13,22 @@ import java.util.stream.Stream;
 
 /** Matches entries against a pattern or a text. An entry's score does not depend on other entries. Immutable. */
 final class KnowledgeMatcher {
-    /** An entry with less is unrelated. */
+    /** The minimum score of a relevant entry. */
     private static final double RELEVANCE_MIN = 0.35;
-    /** For a pattern that reports no error. It often has the words of the errors of its subject. */
+    /** The higher minimum for non-error patterns, which often share words with related errors. */
     private static final double ROUTINE_RELEVANCE_MIN = 0.65;
 
     private static final double PATTERN_SCORE = 0.95;
     private static final double TEMPLATE_SCORE = 0.9;
-    /** Of words and of meaning. */
+    /** The maximum score of a lexical or semantic match. */
     private static final double TEXT_SCORE_MAX = 0.85;
-    /** The share of the way to 1 or to 0 that votes can move a score. */
+    /** The largest fraction of the distance to 1 or 0 by which votes can move a score. */
     private static final double FEEDBACK_MAX = 0.5;
-    /** As if so many users were undecided. */
+    /** Smooths the feedback with this many neutral pseudo-votes. */
     private static final int VOTES_PRIOR = 3;
 
     private static final String VARIABLE = "<*>";
-    /** With fewer, a template or the synonyms of a text would fit many subjects. */
+    /** Templates and synonym queries with fewer words are too unspecific to match. */
     private static final int WORDS_MIN = 2;
 
     private static final int VECTOR_CHARS_MAX = 300;
@@ -40,8 +40,9 @@ final class KnowledgeMatcher {
     private final double relevanceMin;
 
     /**
-     * @param texts messages, templates or questions about the same thing
-     * @param line an example of the pattern, or empty. It counts only for templates, because its header has other words
+     * @param texts messages, templates or questions about one problem
+     * @param line an example line of the pattern, or empty; used only for template matching, because its header
+     *     adds unrelated words
      */
     KnowledgeMatcher(Set<String> patternIds, List<String> texts, String line, boolean isRoutine) {
         this.line = normalizeWhitespace(TextTruncation.truncate(line, KnowledgeContent.MESSAGE_CHARS_MAX));
@@ -49,7 +50,7 @@ final class KnowledgeMatcher {
         this.patternIds = patternIds;
         this.texts = texts.stream()
                 .map(text -> normalizeWhitespace(TextTruncation.truncate(text, KnowledgeContent.MESSAGE_CHARS_MAX)))
-                // The first line of a stack trace says the most.
+                // Also match the first line alone, which is the most informative part of a stack trace.
                 .flatMap(text -> Stream.concat(Stream.of(text), text.lines().limit(1)))
                 .filter(text -> !text.isEmpty())
                 .distinct()
@@ -83,9 +84,9 @@ final class KnowledgeMatcher {
     }
 
     /**
-     * Why an entry fits, the strongest first; empty if it is unrelated.
+     * Returns the reasons why an entry matches, strongest first, or none if it is irrelevant.
      *
-     * @param similarity by the model, from 0 to 1; 0 without one
+     * @param similarity the embedding model's similarity from 0 to 1, or 0 without a model
      */
     List<Reason> reasons(KnowledgeContent entry, double similarity) {
         List<Reason> reasons = new ArrayList<>();
@@ -131,7 +132,10 @@ final class KnowledgeMatcher {
         return shift * (shift > 0 ? 1 - relevance : relevance);
     }
 
-    /** The text fits the entry's template, or is a template that has widened since the entry was written. */
+    /**
+     * Whether the text matches the entry's template, or is itself a template that has been generalized since the entry
+     * was written.
+     */
     private static boolean sharesTemplate(String text, KnowledgeContent entry) {
         String template = normalizeWhitespace(entry.template());
         return (matchesTemplate(template, text) && new LogMessageTerms(template).size() >= WORDS_MIN)
@@ -142,12 +146,12 @@ final class KnowledgeMatcher {
                                                 >= Math.max(WORDS_MIN, new LogMessageTerms(entryText).size() / 2.0)));
     }
 
-    /** A template of one line must fit one line. Else its words could be anywhere in a stack trace. */
+    /** A single-line template must match within one line, not across a stack trace. */
     private static boolean matchesTemplate(String template, String text) {
         return (template.contains("\n") ? Stream.of(text) : text.lines()).anyMatch(part -> hasInOrder(template, part));
     }
 
-    /** Whether the text has the constant parts of the template. A header can be before them, and more after. */
+    /** Whether the text contains the template's constant parts in order. Leading and trailing text is allowed. */
     private static boolean hasInOrder(String template, String text) {
         int from = 0;
         for (String constant : template.split("<\\*>", -1)) {

@@ -22,26 +22,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of all projects: a compacted room, and a {@link KnowledgeEntrySummary} of each on the heap. Its methods wait for the server.
- * Thread-safe.
+ * Stores the knowledge entries of all projects in a compacted room, indexed by an on-heap {@link KnowledgeEntrySummary}
+ * per entry. Methods block. Thread-safe.
  *
- * <p>Each change is one event, so it is never half done. The versions of an entry take {@link #VERSIONS_MAX} keys in turn, and
- * compaction drops the oldest. A vote or a soft deletion replaces the event of the present version.
+ * <p>Each change is one event and therefore atomic. An entry's versions rotate through {@link #VERSIONS_MAX} keys, so
+ * compaction drops the oldest. A vote or soft deletion replaces the current version's event.
  */
 final class KnowledgeStore {
     static final int VERSIONS_MAX = 20;
 
     private static final int PROJECT_BYTES_MAX = 32 << 20;
     private static final int BATCH_EVENTS = 20;
-    /** Of a reading that changes overtake. */
+    /** The attempt limit for reads that race with concurrent changes. */
     private static final int ATTEMPTS_MAX = 3;
 
     private final LogProjectStore store;
     private final CompactedTable table;
-    /** Readers do not need it, so they wait for the disk only during a removal. */
+    /** Serializes writers. Readers do not take it, so they wait for the disk only during a removal. */
     private final Object writeLock = new Object();
 
-    /** By project and id, and in {@link #published} by the public id. */
+    /** Keyed by {@code project/id}. {@link #published} is keyed by public id. */
     private final Map<String, KnowledgeEntrySummary> summaries = new HashMap<>();
 
     private final Map<String, KnowledgeEntrySummary> published = new HashMap<>();
@@ -54,12 +54,12 @@ final class KnowledgeStore {
         table = new CompactedTable(store.client(), LogProjectRooms.KNOWLEDGE);
     }
 
-    /** Those of a project, also the deleted ones. */
+    /** Returns a project's entries, including soft-deleted ones. */
     List<KnowledgeEntrySummary> listByProject(String project) {
         return select(entrySummary -> entrySummary.project.equals(project));
     }
 
-    /** Those of a project and the public ones, if neither they nor their project are deleted. */
+    /** Returns the project's entries and all public entries, excluding deleted entries and deleted projects. */
     List<KnowledgeEntrySummary> visibleTo(String project) {
         Map<String, Boolean> exists = new HashMap<>();
         return select(entrySummary ->
@@ -74,7 +74,7 @@ final class KnowledgeStore {
         return summaries.values().stream().filter(filter).toList();
     }
 
-    /** Also a deleted one. */
+    /** Looks up an entry, even if it is soft-deleted. */
     synchronized Optional<KnowledgeEntrySummary> find(String project, String id) {
         refresh();
         return Optional.ofNullable(summaries.get(project + "/" + id));
@@ -87,10 +87,12 @@ final class KnowledgeStore {
             entrySummary = published.get(publicId);
         }
         return Optional.ofNullable(entrySummary)
-                .filter(found -> store.metadata().isPresent(found.project));
+                .filter(candidate -> store.metadata().isPresent(candidate.project));
     }
 
-    /** The entry as it was when the summary was made, or with later votes. Empty if it was hidden or removed since. */
+    /**
+     * Loads the entry of a summary, possibly with later votes. Returns empty if it has since been hidden or removed.
+     */
     Optional<KnowledgeEntry> read(KnowledgeEntrySummary entrySummary) {
         Optional<KnowledgeEntrySummary> latest = Optional.of(entrySummary);
         for (int attempt = 0; attempt < ATTEMPTS_MAX && latest.isPresent(); attempt++) {
@@ -104,7 +106,7 @@ final class KnowledgeStore {
         return Optional.empty();
     }
 
-    /** The oldest first. */
+    /** Streams the retained versions, oldest first. */
     Stream<KnowledgeEntry> versions(KnowledgeEntrySummary entrySummary) {
         Stream<Optional<KnowledgeEntry>> former = Arrays.stream(
                         entrySummary.offsets, 0, entrySummary.offsets.length - 1)
@@ -120,14 +122,10 @@ final class KnowledgeStore {
         return SnakeCaseJson.read(event.value(), KnowledgeEntry.class);
     }
 
-    /**
-     * Runs calls that read and write, without other changes between them.
-     *
-     * @throws SynapException PROJECT_NOT_FOUND
-     */
+    /** Runs a read-modify-write action under the write lock. @throws SynapException PROJECT_NOT_FOUND */
     <T> T change(String project, Supplier<T> action) {
         synchronized (writeLock) {
-            // Under the lock, so that the removal of a project leaves no entry behind.
+            // Check the project under the lock, so that removing it cannot leave orphaned entries.
             var _ = store.metadata().project(project);
             return action.get();
         }
@@ -182,12 +180,15 @@ final class KnowledgeStore {
         return new SynapException(ErrorCode.LIMIT_REACHED, limit + "; delete some with hard=true");
     }
 
-    /** Removes an entry within a {@link #change}. Its present version goes last, so a former one never takes its place. */
+    /**
+     * Removes an entry within a {@link #change}. The current version is removed last, so that an older one never
+     * becomes current.
+     */
     void remove(KnowledgeEntrySummary entrySummary) {
         remove(entrySummary, table.durable());
     }
 
-    /** Under the lock, because a reader that finds an entry half removed reads the whole room again. */
+    /** Synchronized, because a reader that sees a partially removed entry would rescan the whole room. */
     private synchronized void remove(KnowledgeEntrySummary entrySummary, CompactedTable currentVersionTable) {
         for (long offset : entrySummary.offsets) {
             (offset == entrySummary.offset() ? currentVersionTable : table).removeIfPresent(offset);
@@ -195,7 +196,10 @@ final class KnowledgeStore {
         unindex(summaries.remove(entrySummary.project + "/" + entrySummary.id));
     }
 
-    /** The next durable write of log analysis brings the removal to the disk. */
+    /**
+     * Removes a project's entries without waiting for the disk. The next durable log analysis write persists the
+     * removal.
+     */
     void removeAll(String project) {
         synchronized (writeLock) {
             listByProject(project).forEach(entrySummary -> remove(entrySummary, table));
@@ -203,9 +207,9 @@ final class KnowledgeStore {
     }
 
     /**
-     * Reads the further events. It reads all again if some were removed by another server, or with an unknown outcome.
-     * If changes overtake each attempt, a summary of a removed entry can stay until the next call; {@link #read} finds
-     * nothing for it.
+     * Applies new events to the index. Rebuilds it if events were removed by another server or by a call with an
+     * unknown outcome. If every attempt races with a change, a stale summary can remain until the next call;
+     * {@link #read} returns empty for it.
      */
     private void refresh() {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {

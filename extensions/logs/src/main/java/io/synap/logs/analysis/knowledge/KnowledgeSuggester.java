@@ -26,12 +26,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Suggests entries of the knowledge base. Their vectors choose a few candidates, and a {@link KnowledgeMatcher} scores each of
- * those. It loads and starts nothing while there are no entries. Thread-safe; its methods wait.
+ * Suggests knowledge base entries in two stages: embeddings select candidates, and a {@link KnowledgeMatcher} reranks
+ * them. Loads no model and starts no thread while there are no entries. Thread-safe; methods block.
  */
 public final class KnowledgeSuggester implements AutoCloseable {
     /**
-     * @param kind pattern, template, words or meaning, with the score that this alone gives; or feedback, with what it adds
+     * @param kind {@code pattern}, {@code template}, {@code words} or {@code meaning}, with its standalone score;
+     *     or {@code feedback}, with its score adjustment
      */
     public record Reason(String kind, double score, String detail) {
         public Reason {
@@ -40,10 +41,10 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     /**
-     * An entry that fits. Users have written its texts, possibly those of another project.
+     * A matching entry. Its text is user-written and may come from another project.
      *
-     * @param id by which the asking project can read it
-     * @param own false for a public entry of another project
+     * @param id the id under which the requesting project can read it
+     * @param own false for another project's public entry
      * @param score from 0 to 1
      */
     public record Suggestion(
@@ -57,14 +58,14 @@ public final class KnowledgeSuggester implements AutoCloseable {
             List<String> tags,
             List<String> links) {}
 
-    /** @param entriesWithoutVector how many of the entries could not be compared by the model yet */
+    /** @param entriesWithoutVector the number of entries that have no model embedding yet */
     record Result(List<Suggestion> suggestions, String encoder, long entries, long entriesWithoutVector) {}
 
     public static final int LIMIT_MAX = (int) KnowledgeDescriptors.KNOWLEDGE_LIMIT.max();
 
-    /** Of each way to choose them. */
+    /** The candidate limit per retrieval method. */
     private static final int CANDIDATES_MAX = 40;
-    /** A suggestion's time budget for model embeddings. A thread makes the others afterwards. */
+    /** A request's time budget for computing model embeddings. A background thread computes the rest. */
     private static final Duration EMBEDDING_TIME_BUDGET = Duration.ofSeconds(1);
 
     private static final Encoder LEXICAL_ENCODER = new LexicalEmbeddingEncoder();
@@ -87,19 +88,23 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     /**
-     * The entries of a project and the public ones that fit a pattern, a text or both; the best first. The caller checks that
-     * its client may read the project.
+     * Returns the project's and public entries that match a pattern, a text or both, best first. The caller must check
+     * read permission on the project.
      *
-     * @param patternId null or empty for none, as is {@code text}. It can be that of a pattern that no longer exists
+     * @param patternId null or empty for none, like {@code text}; the pattern need not exist any more
      * @param limit at most {@link #LIMIT_MAX}
-     * @throws SynapException PROJECT_NOT_FOUND; PATTERN_NOT_FOUND for a malformed id; INVALID_ARGUMENT without an id and a text
+     * @throws SynapException PROJECT_NOT_FOUND; PATTERN_NOT_FOUND for a malformed id; INVALID_ARGUMENT if both id
+     *     and text are missing
      */
     public List<Suggestion> suggest(String project, @Nullable String patternId, @Nullable String text, int limit) {
         return find(project, patternId == null ? "" : patternId, text == null ? "" : text, limit)
                 .suggestions();
     }
 
-    /** The same among the project's own public entries, for readers outside of the server, to which no other project has agreed. */
+    /**
+     * Like {@link #suggest}, but only among the project's own public entries, because other projects have not agreed to
+     * sharing outside the server.
+     */
     public List<Suggestion> suggestPublic(String project, String patternId, String text, int limit) {
         return find(project, patternId, text, limit, true).suggestions();
     }
@@ -132,7 +137,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
         ToDoubleFunction<KnowledgeEntrySummary> byModel =
                 entrySummary -> similarity(encoder, modelVectors, entrySummary.modelVector);
         // Public entries of other projects cannot displace the project's own from the candidates.
-        List<Suggestion> found = Stream.of(true, false)
+        List<Suggestion> suggestions = Stream.of(true, false)
                 .map(own -> summaries.stream()
                         .filter(entrySummary -> entrySummary.project.equals(project) == own)
                         .toList())
@@ -155,17 +160,19 @@ public final class KnowledgeSuggester implements AutoCloseable {
                         .thenComparing(Suggestion::id))
                 .limit(limit)
                 .toList();
-        return new Result(found, encoder.name(), summaries.size(), missing);
+        return new Result(suggestions, encoder.name(), summaries.size(), missing);
     }
 
-    /** A pattern stands for all ids that lead to it, for the pattern that it was split from, and for its template. */
+    /**
+     * Creates a matcher for the pattern's template, all its current and former ids, and the pattern it was split from.
+     */
     private KnowledgeMatcher newMatcher(LogProjectRooms rooms, String patternId, String text) {
-        Optional<PatternWithExample> found =
+        Optional<PatternWithExample> storedPattern =
                 patternId.isEmpty() ? Optional.empty() : new StoredPatternReader(rooms).find(patternId);
-        if (found.isEmpty()) {
+        if (storedPattern.isEmpty()) {
             return new KnowledgeMatcher(Set.of(patternId), List.of(text), "", false);
         }
-        PatternWithExample pattern = found.get();
+        PatternWithExample pattern = storedPattern.get();
         Set<String> ids = new HashSet<>(pattern.ids());
         Optional.ofNullable(pattern.summary().splitFrom()).ifPresent(ids::add);
         boolean isRoutine = text.isBlank()
@@ -181,7 +188,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
                 isRoutine);
     }
 
-    /** From 0 for texts that have nothing in common, to 1. */
+    /** Returns the best similarity to any query vector, rescaled from 0 (unrelated) to 1. */
     private static double similarity(Encoder encoder, List<byte[]> queryVectors, byte @Nullable [] vector) {
         double best = encoder.similarityMin();
         for (int i = 0; vector != null && i < queryVectors.size(); i++) {
@@ -243,7 +250,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Returns how many are left to the thread. */
+    /** Computes missing embeddings within the time budget, and returns how many are left for the background thread. */
     private long ensureEmbeddings(Encoder model, List<KnowledgeEntrySummary> summaries) {
         if (!isBackfilling.get()) {
             embedMissing(model, summaries, EMBEDDING_TIME_BUDGET.toNanos());
@@ -271,7 +278,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
         } catch (RuntimeException e) {
             if (!isClosed) {
                 LoggerFactory.getLogger(KnowledgeSuggester.class)
-                        .warn("the vectors of entries are incomplete until the next suggestion: {}", e.toString());
+                        .warn("knowledge entry embeddings are incomplete until the next suggestion: {}", e.toString());
             }
         } finally {
             isBackfilling.set(false);

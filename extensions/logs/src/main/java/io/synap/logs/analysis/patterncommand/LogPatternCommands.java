@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists, shows and edits patterns. The worker applies each edit, in order with the lines. Thread-safe. */
 public final class LogPatternCommands {
-    /** For the worker. After it, the answer is 202. */
+    /** How long to wait for the worker to apply an edit before responding with 202. */
     private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int NAME_CHARS_MAX = 200;
@@ -102,7 +102,10 @@ public final class LogPatternCommands {
                 .details(id, classifier.of(rooms.project()).andThen(pattern -> pattern.toJson(true)));
     }
 
-    /** No level has the name of a classified severity, so the values tell which of the two a filter on severity means. */
+    /**
+     * Redirects {@code severity} filters to {@code class_severity} if their value is an error severity. Log levels and
+     * error severities have distinct names.
+     */
     private static void renameSeverityFilters(ObjectNode arguments) {
         for (Map.Entry<String, JsonNode> argument : List.copyOf(arguments.properties())) {
             JsonNode value = argument.getValue().isArray() ? argument.getValue().path(0) : argument.getValue();
@@ -133,7 +136,10 @@ public final class LogPatternCommands {
         return reply;
     }
 
-    /** When the next record to be mined again was received; null unless that is going on. Offsets have gaps, so they give no share. */
+    /**
+     * Returns the ingestion time of the next record to re-mine, or null if re-mining is not running. Offsets have gaps,
+     * so they cannot give a percentage.
+     */
     private static @Nullable Long reminedUntil(LogProjectRooms rooms, MiningCheckpoint checkpoint) {
         if (checkpoint.remineOffset() < 0) {
             return null;
@@ -179,7 +185,7 @@ public final class LogPatternCommands {
     private ExtensionReply edit(ExtensionRequest request, PatternEdit edit) {
         LogProjectRooms rooms = rooms(request);
         boolean applied = rooms.sendControlMessage(MiningControlMessage.EDIT, edit.toJson(), APPLY_TIMEOUT);
-        // Without a worker, a wrong id is refused here.
+        // This also rejects an unknown id when no worker is running.
         ObjectNode details = details(rooms, edit.ids().getFirst());
         if (!request.caller().hasPermission(Permission.READ, rooms.project())) {
             details.removeAll();

@@ -18,7 +18,7 @@ final class AnalysedFiles {
     private final LogProjectRooms rooms;
     private final LogAnalysisScope scope;
     private final List<UploadedFileMetadata> files;
-    /** By the id of the file. */
+    /** The number of lines read, by file id. */
     private final Map<String, Long> linesRead = new HashMap<>();
 
     AnalysedFiles(LogProjectStore store, LogProjectRooms rooms, LogAnalysisScope scope) {
@@ -40,7 +40,7 @@ final class AnalysedFiles {
         long retentionMillis = store.metadata().project(rooms.project()).retentionMillis();
         long expiredMillis = retentionMillis == 0 ? 0 : store.nowMillis() - retentionMillis;
         UploadedFileWarnings warnings = new UploadedFileWarnings(rooms);
-        List<String> sentences = new ArrayList<>();
+        List<String> fileWarnings = new ArrayList<>();
         List<String> reasons = new ArrayList<>();
         long missing = 0;
         for (UploadedFileMetadata file : files) {
@@ -50,7 +50,7 @@ final class AnalysedFiles {
             boolean isExpected =
                     scope.file().isEmpty() && scope.filters().isEmpty() && file.createdMillis() > expiredMillis;
             if (read > 0) {
-                warnings.parsingWarnings(file).forEach(warning -> sentences.add(file.name() + ": " + warning));
+                warnings.parsingWarnings(file).forEach(warning -> fileWarnings.add(file.name() + ": " + warning));
             }
             if ((read > 0 || isNamed || isExpected) && warnings.hasLostRecords(file)) {
                 missing += scope.filters().isEmpty() ? Math.max(0, file.lines() - read) : 0;
@@ -59,8 +59,8 @@ final class AnalysedFiles {
                 reasons.add("the upload has failed: " + file.error() + " (" + file.name() + ")");
             }
         }
-        sentences.stream().limit(NAMED_FILES_MAX).forEach(report::warn);
-        if (sentences.size() > NAMED_FILES_MAX) {
+        fileWarnings.stream().limit(NAMED_FILES_MAX).forEach(report::warn);
+        if (fileWarnings.size() > NAMED_FILES_MAX) {
             report.warn("The list of files has further warnings.");
         }
         String partial = reasons.stream().limit(NAMED_FILES_MAX).collect(Collectors.joining("; "))

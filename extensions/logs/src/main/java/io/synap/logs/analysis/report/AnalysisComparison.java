@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The diff of two analyses. The lists have the greatest differences first. Immutable.
+ * The diff of two analyses. Each list has the largest differences first. Immutable.
  *
- * @param partial whether an analysis was partial or had more patterns than its inventory, or a list is cut
+ * @param partial whether an analysis was partial or had more patterns than it stored, or a list is truncated
  */
 record AnalysisComparison(
         String id,
@@ -30,7 +30,7 @@ record AnalysisComparison(
         boolean partial) {
     private static final int LISTED_MAX = 100;
     private static final double SHARE_FACTOR_MIN = 2;
-    /** Chance exceeds it for one in 1,000 patterns. */
+    /** The z-score threshold for a significant change (p = 0.001). */
     private static final double DEVIATIONS_MIN = 3.3;
 
     private static final double DURATION_FACTOR_MIN = 1.25;
@@ -38,7 +38,7 @@ record AnalysisComparison(
 
     record Counts(long before, long after) {}
 
-    /** @param factor of its share of all records; null if it has appeared or vanished */
+    /** @param factor the ratio by which the pattern's share of all records changed; null if it appeared or vanished */
     record PatternChange(
             String patternId,
             String template,
@@ -47,7 +47,7 @@ record AnalysisComparison(
             long after,
             @Nullable Double factor) {}
 
-    /** @param factor of the median or of p95, whichever has changed more */
+    /** @param factor the ratio of the medians or of the p95 values, whichever changed more */
     record DurationChange(
             String patternId,
             String template,
@@ -56,7 +56,7 @@ record AnalysisComparison(
             AnalysisComparisonInput.Timing timing,
             double factor) {}
 
-    /** A pattern is the same if it has the same id at present, or else the same template. */
+    /** Compares two analyses, matching patterns by current id or else by template. */
     static AnalysisComparison of(
             String id,
             AnalysisComparisonInput after,
@@ -117,7 +117,7 @@ record AnalysisComparison(
         return items;
     }
 
-    /** The test of two proportions keeps out what chance explains. */
+    /** Returns a change only if it is large enough and passes a two-proportion z-test. */
     private static Optional<PatternChange> change(
             String key,
             AnalysisComparisonInput.Item old,

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The compared fields of an analysis. Immutable.
+ * The data of an analysis that comparisons use. Immutable.
  *
- * @param patterns the most frequent first
- * @param unlistedMax no pattern that is missing in the list has more records
- * @param classes the number of records of each class
+ * @param patterns ordered by descending count
+ * @param unlistedMax an upper bound on the count of any pattern not in the list
+ * @param classes the record count per error category
  */
 public record AnalysisComparisonInput(
         long records,

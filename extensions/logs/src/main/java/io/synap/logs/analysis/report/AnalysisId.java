@@ -8,14 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The id of an analysis, such as {@code shop-17-9f3ac2d1}. It says where the analysis is stored, so no index is needed. Immutable.
+ * An analysis id, such as {@code shop-17-9f3ac2d1}. It encodes the storage position, so no index is needed. Immutable.
  *
- * @param offset in the project's room of analyses, before which the analysis has no event
+ * @param offset a lower bound for the offset of the analysis' event in the project's analysis room
  */
 public record AnalysisId(String project, long offset, String text) {
     private static final Pattern FORM = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,63})-(\\d{1,18})-[0-9a-f]{8}");
 
-    /** The random part tells apart those that are accepted together, and those of an earlier project with this id. */
+    /** The random suffix distinguishes concurrent analyses, and those of an earlier project with the same id. */
     static AnalysisId create(String project, long offset) {
         String random = HexFormat.of().toHexDigits((int) UUID.randomUUID().getLeastSignificantBits());
         return new AnalysisId(project, offset, project + "-" + offset + "-" + random);

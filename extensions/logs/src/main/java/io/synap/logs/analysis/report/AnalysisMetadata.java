@@ -10,10 +10,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An analysis without its result, as it is stored. Immutable.
+ * The stored metadata of an analysis, without its result. Immutable.
  *
- * @param inputEnd the end of the project's input when it was accepted; it waits for the lines before that
- * @param deletedMs when it was deleted softly; 0 if it was not
+ * @param inputEnd the input's end offset at submission; the analysis waits until the earlier lines are processed
+ * @param deletedMs the soft-deletion time, or 0
  */
 record AnalysisMetadata(
         String id, String name, LogAnalysisScope scope, long inputEnd, long createdMs, State state, long deletedMs) {
@@ -39,8 +39,8 @@ record AnalysisMetadata(
             .orderedBy("created_ms", true);
 
     /**
-     * @param attempts how often it was started
-     * @param outcome only of a completed one
+     * @param attempts the number of times the analysis was started
+     * @param outcome null unless the analysis completed
      */
     record State(
             String status,
@@ -53,8 +53,8 @@ record AnalysisMetadata(
     }
 
     /**
-     * @param fingerprint of the scope and the records; empty if the result is partial
-     * @param offset of the report in the room of results; the inventory follows it
+     * @param fingerprint the cache key of the scope and records; empty for a partial result
+     * @param offset the report's offset in the results room; the comparison input is the next event
      */
     record Outcome(
             String fingerprint, long offset, long bytes, long records, long errors, long anomalies, double score) {}
@@ -84,7 +84,7 @@ record AnalysisMetadata(
         return with(new State(RUNNING, state.attempts() + 1, now, 0, "", null));
     }
 
-    /** Only the first end counts. */
+    /** Moves to a terminal status, unless the analysis has already ended. */
     AnalysisMetadata ended(String status, String error, @Nullable Outcome outcome, long now) {
         return hasEnded() ? this : with(new State(status, state.attempts(), state.startedMs(), now, error, outcome));
     }

@@ -22,10 +22,10 @@ public record AnalysisReport(
         List<BottleneckDetector.Bottleneck> bottlenecks,
         List<Step> timeline) {
     /**
-     * @param errors records with the level error or fatal
-     * @param classes the number of records of each class
-     * @param partial why not all records were read; null if they were
-     * @param limitsReached what was left out to bound the memory, as sentences
+     * @param errors the number of ERROR and FATAL records
+     * @param classes the record count per error category
+     * @param partial the reason why not all records were read, or null
+     * @param limitsReached messages that describe the data skipped because of memory limits
      */
     public record Summary(
             long records,
@@ -42,11 +42,11 @@ public record AnalysisReport(
             List<String> limitsReached) {}
 
     /**
-     * Each is from 0 to 1. None compares the result with a known truth.
+     * Heuristic quality scores from 0 to 1, not measured against ground truth.
      *
-     * @param accuracy the mean of two shares of the records: those in a known format, and those with a pattern
-     * @param completion the share of the input that was read
-     * @param confidence of the classes, weighted by records; null if nothing was classified
+     * @param accuracy the mean of the fraction of records in a known format and the fraction with a pattern
+     * @param completion the fraction of the input that was read
+     * @param confidence the classification confidence, weighted by record count; null if nothing was classified
      */
     public record Quality(
             double score,
@@ -65,8 +65,8 @@ public record AnalysisReport(
     }
 
     /**
-     * @param level the most severe one of its records
-     * @param problemCount how many of its records report a problem; null if that is not known
+     * @param level the highest log level of the pattern's records
+     * @param problemCount the number of records that report a problem, or null if unknown
      */
     public record TopPattern(
             String patternId,
@@ -81,7 +81,7 @@ public record AnalysisReport(
             double confidence,
             List<PatternClassification.Evidence> evidence,
             @Nullable Long problemCount) {
-        /** The records that report a problem, or else all. */
+        /** Returns {@code problemCount}, or the total count if that is unknown. */
         public long problems() {
             return problemCount == null ? count : problemCount;
         }

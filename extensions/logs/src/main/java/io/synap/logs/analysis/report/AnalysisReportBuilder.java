@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Accumulates all parts of a result from records. Confined to one thread. */
 final class AnalysisReportBuilder {
-    /** Of the most frequent patterns, and again of those that report errors, and of the critical ones. */
+    /** The limit for each of three selections: the most frequent, error and critical patterns. */
     private static final int TOP_PATTERNS = 25;
 
     private static final int TOP_FINDINGS = 20;
@@ -36,7 +36,7 @@ final class AnalysisReportBuilder {
 
     private final PatternLookup patternLookup;
     private final PatternClassifier classifier;
-    /** By the present id of their pattern. */
+    /** The ids under which corrections are stored, keyed by the pattern's current id. */
     private final Map<String, List<String>> correctedIds;
 
     private final List<String> warnings = new ArrayList<>();
@@ -63,15 +63,15 @@ final class AnalysisReportBuilder {
     void add(Found record) {
         counter.add(record);
         bottlenecks.add(record);
-        // The heap has no capacity for the series of further patterns.
+        // Clear the pattern of records beyond the pattern limit, to bound heap usage.
         Found counted = counter.canTrack(record.patternId()) ? record : record.withPattern("");
         anomalies.add(counted);
         correlations.add(counted);
     }
 
-    /** Adds a sentence about the input to the summary. */
-    void warn(String sentence) {
-        warnings.add(sentence);
+    /** Adds a warning about the input to the summary. */
+    void warn(String warning) {
+        warnings.add(warning);
     }
 
     long lines() {
@@ -158,7 +158,7 @@ final class AnalysisReportBuilder {
         return omissions;
     }
 
-    /** Without those that a user has hidden. */
+    /** Selects the most frequent, error and critical patterns, excluding ignored ones. */
     private List<AnalysisReport.TopPattern> topPatterns(List<LogRecordCounter.PatternCounts> patterns) {
         List<LogRecordCounter.PatternCounts> visible = patterns.stream()
                 .filter(pattern ->

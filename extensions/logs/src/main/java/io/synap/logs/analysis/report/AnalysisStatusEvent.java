@@ -11,11 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * An analysis' status, for subscribers. The room has the latest event of each recent analysis. Immutable.
+ * A status update of an analysis. A compacted room holds the latest event of each recent analysis for subscribers.
+ * Immutable.
  *
  * @param type {@code progress}, {@code completed} or {@code error}
  * @param progress in percent
- * @param error empty unless that is the type
+ * @param error empty unless the type is {@code error}
  */
 public record AnalysisStatusEvent(
         String type, String analysisId, String project, String status, int progress, String error) {
@@ -24,7 +25,9 @@ public record AnalysisStatusEvent(
     static final RoomSettings ROOM_SETTINGS =
             RoomSettings.unchanged().compactByKey(true).keepEvents(2000).keepFor(Duration.ofMinutes(10));
 
-    /** Empty if the data of an event is something else, which a client with a grant on the room can have written. */
+    /**
+     * Parses an event, or returns empty for foreign data, which any client with write access to the room can publish.
+     */
     public static Optional<AnalysisStatusEvent> fromJson(JsonNode data) {
         AnalysisStatusEvent event = new AnalysisStatusEvent(
                 data.path("type").asText(),
@@ -41,7 +44,7 @@ public record AnalysisStatusEvent(
         return new AnalysisStatusEvent("progress", id.text(), id.project(), status, percent, "");
     }
 
-    /** @param ended empty if it was removed */
+    /** @param ended the final metadata, or empty if the analysis was removed */
     static AnalysisStatusEvent end(AnalysisId id, Optional<AnalysisMetadata> ended) {
         String status = ended.map(AnalysisMetadata::status).orElse(AnalysisMetadata.CANCELLED);
         String error = ended.map(analysis -> analysis.state().error()).orElse("it was removed");
@@ -50,7 +53,7 @@ public record AnalysisStatusEvent(
                 : new AnalysisStatusEvent("error", id.text(), id.project(), status, 0, error);
     }
 
-    /** Reports the end to the rooms of the user and the request. */
+    /** Publishes the completion to the user's and the request's rooms. */
     void notifyCompletion(CompletionNotifier notifier, CompletionNotifier.Recipient recipient) {
         Map<String, Object> data = new LinkedHashMap<>(Map.of("project", project, "id", analysisId, "status", status));
         if (!error.isEmpty()) {

@@ -7,12 +7,12 @@ import io.synap.protocol.error.SynapException;
 import java.util.Optional;
 
 /**
- * A stored analysis with its result. The methods that read wait for the server, and check no permission. Immutable.
+ * A stored analysis with its result. Read methods block and check no permissions. Immutable.
  *
  * @param kind {@code file}, {@code room} or {@code range}
- * @param file the id of the file that it has read; empty for other kinds
- * @param room the room that it has read; empty for other kinds
- * @param filters on the records, without {@code file}. Do not change them
+ * @param file the analysed file's id; empty for other kinds
+ * @param room the analysed room; empty for other kinds
+ * @param filters the record filters, excluding {@code file}; must not be modified
  */
 public record CompletedAnalysis(
         String id,
@@ -26,8 +26,9 @@ public record CompletedAnalysis(
         long endedMs,
         AnalysisReport report) {
     /**
-     * @param id or {@code latest}
-     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if it is not completed
+     * @param id an analysis id or {@code latest}
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if the analysis is not
+     *     completed
      */
     public static CompletedAnalysis read(LogProjectStore store, String project, String id) {
         if (id.equals("latest")) {
@@ -39,17 +40,13 @@ public record CompletedAnalysis(
         return of(analysisStore, analysisStore.get(AnalysisId.parse(id, project)));
     }
 
-    /**
-     * The one that was completed last.
-     *
-     * @throws SynapException PROJECT_NOT_FOUND
-     */
+    /** Returns the most recently completed analysis. @throws SynapException PROJECT_NOT_FOUND */
     public static Optional<CompletedAnalysis> latest(LogProjectStore store, String project) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
-        return analysisStore.completed().findFirst().map(found -> of(analysisStore, found));
+        return analysisStore.completed().findFirst().map(metadata -> of(analysisStore, metadata));
     }
 
-    /** Reads its 2,000 most frequent patterns. */
+    /** Loads the comparison data, which has up to 2,000 of the most frequent patterns. */
     public AnalysisComparisonInput comparisonInput(LogProjectStore store) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
         return analysisStore.comparisonInput(analysisStore.get(AnalysisId.parse(id)).outcome());

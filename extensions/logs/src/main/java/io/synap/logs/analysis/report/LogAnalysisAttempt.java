@@ -17,11 +17,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * One attempt at an analysis: one scan of its records feeds all parts of the result. Confined to one thread, which may
- * wait.
+ * One attempt to run an analysis. A single record scan feeds all parts of the report. Confined to one thread, which may
+ * block.
  */
 final class LogAnalysisAttempt {
-    /** After this time it reads no further, and the result is partial. */
+    /** The scan stops after this time and yields a partial result. */
     private static final Duration SCAN_TIMEOUT = Duration.ofMinutes(10);
 
     private static final long SMALL_LINES_MAX = 50_000;
@@ -44,7 +44,7 @@ final class LogAnalysisAttempt {
         rooms = store.rooms(analysis.project());
     }
 
-    /** Whether it can take much heap or time. */
+    /** Whether the input is large enough to need significant heap or time. */
     boolean isLarge() {
         if (!scope.room().isEmpty()) {
             RoomInfo room = rooms.room(scope.room()).info();
@@ -55,7 +55,7 @@ final class LogAnalysisAttempt {
         return lines > SMALL_LINES_MAX || checkpoint.patterns() > SMALL_PATTERNS_MAX;
     }
 
-    /** Empty if all its lines are processed. Otherwise a number that grows while they arrive. */
+    /** Returns empty if all input lines are processed, otherwise a counter that increases with ingestion progress. */
     OptionalLong pendingInputProgress() {
         if (!scope.room().isEmpty()) {
             return OptionalLong.empty();
@@ -80,12 +80,12 @@ final class LogAnalysisAttempt {
                 .lines();
     }
 
-    /** Of the records at this moment. If they change during the reading, no request has it any more. */
+    /** Returns the cache key of the current records. If they change during the scan, no later request will match it. */
     String fingerprint() {
         return scope.fingerprint(store, rooms, rooms.checkpoint().inputOffset());
     }
 
-    /** Empty if {@code progress} has ended it. */
+    /** Runs the analysis. Returns empty if {@code progress} cancels it. */
     Optional<Result> run(FilteredLogScan.Progress progress) {
         boolean hasPendingInput = pendingInputProgress().isPresent();
         double shareAvailable = hasPendingInput ? shareProcessed() : 1;
@@ -137,7 +137,7 @@ final class LogAnalysisAttempt {
         return true;
     }
 
-    /** Of the lines of a file, or else of the project's batches. */
+    /** Returns the processed fraction of the file's lines or, without a file, of the project's batches. */
     private double shareProcessed() {
         if (!scope.file().isEmpty()) {
             long lines = scope.storedFile(store, rooms.project()).lines();

@@ -39,11 +39,11 @@ import org.jspecify.annotations.Nullable;
 /** Starts, lists, shows, compares and deletes analyses. Thread-safe. */
 public final class LogAnalysisCommands {
     private static final int NAME_CHARS_MAX = 200;
-    /** The first page of a list is found among so many latest analyses, if they are enough. */
+    /** The first page of a list is served from this many recent events, if they fill it. */
     private static final int LATEST_MAX = 2000;
 
     private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(20);
-    /** Each holds one of the threads that also accept lines. */
+    /** Limits requests that wait for a result, because each blocks a thread shared with ingestion. */
     private static final int WAITING_MAX = 4;
 
     private final LogProjectStore store;
@@ -67,7 +67,7 @@ public final class LogAnalysisCommands {
         handlers.add(LogAnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
     }
 
-    /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
+    /** Starts the runner, which also resumes interrupted analyses. Idempotent until {@link #stop}. */
     public synchronized void start() {
         if (runner == null) {
             runner = new LogAnalysisRunner(store, notifier, scanExecutor);
@@ -82,7 +82,7 @@ public final class LogAnalysisCommands {
     }
 
     /**
-     * An analysis' final status; empty until it ends. It waits for the server.
+     * Returns the final status, or empty if the analysis has not ended. Blocks on a storage read.
      *
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
      */
@@ -123,7 +123,7 @@ public final class LogAnalysisCommands {
     }
 
     private ExtensionReply accept(ExtensionRequest request) {
-        // The answer can be a result.
+        // Require read permission, because the reply can contain the result.
         request.caller().require(Permission.READ, request.project());
         LogProjectRooms rooms = store.rooms(request.project());
         String name = request.name(NAME, NAME_CHARS_MAX);
@@ -175,7 +175,10 @@ public final class LogAnalysisCommands {
         return ExtensionReply.of(page);
     }
 
-    /** Null unless the latest events fill the page with analyses that were accepted after all earlier events. */
+    /**
+     * Builds the first page from recent events only. Returns null unless they fill it with analyses submitted within
+     * that range.
+     */
     private @Nullable JsonNode latestPage(ExtensionRequest request, LogAnalysisStore analysisStore) {
         long from = Math.max(0, analysisStore.endOffset() - LATEST_MAX);
         JsonNode page = page(request, analysisStore.scanFrom(from));

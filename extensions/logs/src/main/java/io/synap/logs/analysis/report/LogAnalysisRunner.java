@@ -27,12 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the analyses while this server may write. The projects take turns, and each uses at most one thread. An analysis
- * that waits for its lines uses none. Large ones share one thread, because the heap has no capacity for two, and so
- * that they do not hold up small ones. Threads exist only while there is work. Thread-safe.
+ * Runs analyses while this server accepts writes. Projects are scheduled round-robin and use at most one thread each;
+ * an analysis that waits for input uses none. Large analyses run one at a time on a separate thread, which bounds the
+ * heap and keeps them from delaying small ones. Idle threads exit. Thread-safe.
  */
 final class LogAnalysisRunner implements AutoCloseable {
-    /** Has an event for each analysis that has not ended; its key is the id, and its data says whom to report to. */
+    /**
+     * The compacted room with a recovery marker for each unfinished analysis. The key is its id, and the value is the
+     * completion recipient.
+     */
     static final String QUEUE = ReservedNames.PREFIX + "analysis-queue";
 
     private static final Logger LOG = LoggerFactory.getLogger(LogAnalysisRunner.class);
@@ -52,10 +55,12 @@ final class LogAnalysisRunner implements AutoCloseable {
     private final ScheduledThreadPoolExecutor largeExecutor = newExecutor("synap-logs-large-analysis");
 
     private final Map<String, RunningLogAnalysis> jobs = new ConcurrentHashMap<>();
-    /** The jobs that wait for their turn. A project is here while it has a task of the small. Guarded by this. */
+    /**
+     * The queued jobs by project. A project has an entry while a task for it is scheduled or running. Guarded by this.
+     */
     private final Map<String, ArrayDeque<RunningLogAnalysis>> projectQueues = new HashMap<>();
 
-    /** Continues the analyses that an earlier leader has left. */
+    /** Resumes the analyses that a previous leader left unfinished. */
     LogAnalysisRunner(LogProjectStore store, CompletionNotifier notifier, LogScanExecutor scanExecutor) {
         this.scanExecutor = scanExecutor;
         this.notifier = notifier;
@@ -93,11 +98,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns when the analysis is on disk.
-     *
-     * @throws SynapException TOO_MANY_REQUESTS
-     */
+    /** Stores and enqueues an analysis, blocking until it is durable. @throws SynapException TOO_MANY_REQUESTS */
     RunningLogAnalysis accept(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
         RunningLogAnalysis job = new RunningLogAnalysis(AnalysisId.parse(analysis.id()), recipient, store.client(), -1);
         queue.create();
@@ -108,7 +109,7 @@ final class LogAnalysisRunner implements AutoCloseable {
             job.publishProgress(AnalysisMetadata.QUEUED, 0);
             new LogAnalysisStore(store, job.id().project()).put(analysis);
         } finally {
-            // Also after a failure, because the write may have happened. Its turn finds that out.
+            // Enqueue even after a failure, because the write may have succeeded. The job checks that when it runs.
             enqueue(job);
         }
         return job;
@@ -137,7 +138,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         store.counters().pendingAnalyses.set(mainExecutor.isShutdown() ? 0 : jobs.size());
     }
 
-    /** Tells everyone about an end that is stored, and stops the calculation. */
+    /** Publishes an already stored terminal status and stops the calculation. */
     void onEnded(AnalysisId id, Optional<AnalysisMetadata> analysis) {
         RunningLogAnalysis job = jobs.get(id.text());
         if (job != null) {
@@ -161,7 +162,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         updatePendingGauge();
     }
 
-    /** Null ends the lane. */
+    /** Returns the project's next job. If there is none, removes its queue and returns null. */
     private synchronized @Nullable RunningLogAnalysis pollNext(String project) {
         RunningLogAnalysis job = Objects.requireNonNull(projectQueues.get(project)).poll();
         if (job == null) {
@@ -221,7 +222,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         }
     }
 
-    /** Returns the analysis as it is stored afterwards. */
+    /** Runs the analysis if it is ready, and returns its stored metadata afterwards. */
     private Optional<AnalysisMetadata> run(
             RunningLogAnalysis job, LogAnalysisStore analysisStore, AnalysisMetadata analysis) {
         if (analysis.state().attempts() >= ATTEMPTS_MAX) {
@@ -233,7 +234,7 @@ final class LogAnalysisRunner implements AutoCloseable {
             return Optional.of(analysis);
         }
         if (!job.isLarge() && analysisAttempt.isLarge()) {
-            // Its next turn is on the other thread.
+            // The job is rescheduled on the executor for large analyses.
             job.markLarge();
             return Optional.of(analysis);
         }
@@ -278,7 +279,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         return store.nowMillis();
     }
 
-    /** The analyses stay as they are stored, for the next leader. */
+    /** Stops the executors. Unfinished analyses stay stored for the next leader to resume. */
     @Override
     public void close() {
         mainExecutor.shutdownNow();

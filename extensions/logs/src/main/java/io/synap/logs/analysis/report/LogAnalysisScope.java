@@ -29,13 +29,13 @@ import java.util.TreeSet;
  * @param filters on the records, ordered by name
  */
 record LogAnalysisScope(String file, String room, ObjectNode filters) {
-    /** A result of other detectors is not reused. */
+    /** Part of the cache key, so that results of other detector versions are not reused. */
     private static final int DETECTOR_VERSION = 2;
 
     private static final int BYTES_MAX = 4096;
     private static final Set<String> NON_FILTER_ARGUMENTS = Set.of("project", "file", "room", "name", "refresh", "wait");
 
-    /** Checks that it exists, and that the caller may read it. */
+    /** Parses the scope, and checks that its file exists or that the caller may read its room. */
     static LogAnalysisScope of(ExtensionRequest request, LogProjectStore store) {
         ObjectNode filters = SnakeCaseJson.object();
         request.arguments()
@@ -74,14 +74,14 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
     UploadedFileMetadata storedFile(LogProjectStore store, String project) {
         return store.metadata()
                 .find(UploadedFileMetadata.KIND, project, LogProjectStore.checkId("file", file))
-                .filter(found -> found.deletedMillis() == 0)
+                .filter(upload -> upload.deletedMillis() == 0)
                 .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + file + "'"));
     }
 
     /**
-     * Changes with everything that a result depends on. For a file, further lines of other sources do not count.
+     * Returns a cache key over all inputs of the result. For a file, new lines from other sources do not affect it.
      *
-     * @param inputEnd the end of the project's input that counts; edits of patterns pass through it too
+     * @param inputEnd the end offset of the project's input, which also advances with pattern edits
      */
     String fingerprint(LogProjectStore store, LogProjectRooms rooms, long inputEnd) {
         RoomInfo inputRoom = (room.isEmpty() ? rooms.records() : rooms.room(room)).info();

@@ -31,13 +31,13 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * The analyses of a project and their results, in two compacted rooms that exist from its first analysis on. Nothing of them stays
- * on the heap. Its methods wait for the server. Thread-safe.
+ * Stores a project's analyses and their results in two compacted rooms, created with the first analysis. Nothing is
+ * cached on the heap. Methods block. Thread-safe.
  */
 final class LogAnalysisStore {
     private static final String EXACT_KIND = "exact_kind";
 
-    /** A repeated request is looked for among so many latest analyses. */
+    /** The number of recent analyses searched for a cached result. */
     private static final int RECENT_MAX = 1000;
 
     /** Most searches end within the first page. */
@@ -45,7 +45,7 @@ final class LogAnalysisStore {
 
     private static final int PAGE_EVENTS = 250;
 
-    /** A change reads and writes under the lock of its id. */
+    /** Striped locks for read-modify-write by analysis id. */
     private static final List<Object> LOCKS =
             Stream.generate(Object::new).limit(64).toList();
 
@@ -98,7 +98,7 @@ final class LogAnalysisStore {
         return AnalysisId.create(project, endOffset());
     }
 
-    /** Returns when it and all earlier events of log analysis are on disk. */
+    /** Stores the metadata, and blocks until it and all earlier log analysis events are durable. */
     void put(AnalysisMetadata analysis) {
         analyses.durable().put(analysis.id(), analysis);
     }
@@ -113,23 +113,25 @@ final class LogAnalysisStore {
             if (from >= end) {
                 return Optional.empty();
             }
-            Optional<RoomEvent<byte[]>> found = events(From.offset(from), false)
+            Optional<RoomEvent<byte[]>> matchingEvent = events(From.offset(from), false)
                     .filter(event -> event.key().orElse("").equals(id.text()))
                     .findFirst();
-            if (found.isPresent()) {
-                return found;
+            if (matchingEvent.isPresent()) {
+                return matchingEvent;
             }
-            // A change during the search has moved it behind the end.
+            // A concurrent update may have moved the event past the scanned range.
             from = end;
         }
     }
 
-    /** The latest change first. One that changes during the reading can be missing. */
+    /** Streams the events, most recently updated first. A concurrently updated analysis may be missed. */
     private Stream<RoomEvent<byte[]>> latestEvents() {
         return events(From.last(), true);
     }
 
-    /** One that changes during the reading can appear again later, and then that form counts. */
+    /**
+     * Streams the analyses from an offset. A concurrently updated analysis can appear twice; the later version wins.
+     */
     Stream<AnalysisMetadata> scanFrom(long offset) {
         return events(From.offset(offset), false).map(LogAnalysisStore::read);
     }
@@ -138,7 +140,7 @@ final class LogAnalysisStore {
         return analyses.infoIfExists().map(RoomInfo::nextOffset).orElse(0L);
     }
 
-    /** Those that are completed and not deleted, the one that ended last first. */
+    /** Streams the completed, non-deleted analyses, most recently ended first. */
     Stream<AnalysisMetadata> completed() {
         return latestEvents()
                 .map(LogAnalysisStore::read)
@@ -147,7 +149,7 @@ final class LogAnalysisStore {
 
     /** @throws SynapException ANALYSIS_NOT_FOUND, also if it is deleted */
     AnalysisMetadata get(AnalysisId id) {
-        return find(id).filter(found -> found.deletedMs() == 0).orElseThrow(() -> AnalysisId.notFound(id.text()));
+        return find(id).filter(analysis -> analysis.deletedMs() == 0).orElseThrow(() -> AnalysisId.notFound(id.text()));
     }
 
     /** The last analysis that was accepted before this one and is completed, of the same kind and the same room. */
@@ -194,7 +196,7 @@ final class LogAnalysisStore {
         }
     }
 
-    /** Removes an analysis that has ended. Its results go first, so that a repeated request completes a removal. */
+    /** Removes an ended analysis. Its results are removed first, so that a retry can finish a partial removal. */
     void remove(AnalysisId id) {
         synchronized (lock(id)) {
             event(id).ifPresent(event -> {
@@ -212,7 +214,7 @@ final class LogAnalysisStore {
         return LOCKS.get(Math.floorMod(id.text().hashCode(), LOCKS.size()));
     }
 
-    /** Stores the result within a {@link #change}. It replaces that of an attempt that was interrupted. */
+    /** Stores the result within a {@link #change}, replacing any result of an interrupted attempt. */
     AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
         byte[] report = deflated(storedForm(result.report()));
         byte[] comparisonInput = deflated(result.comparisonInput());
@@ -231,7 +233,10 @@ final class LogAnalysisStore {
                 result.report().quality().score());
     }
 
-    /** An older member refuses a kind that it does not know, but ignores a further field. */
+    /**
+     * Stores newer anomaly kinds in an extra field, because older cluster members reject unknown kinds but ignore
+     * unknown fields.
+     */
     private static ObjectNode storedForm(AnalysisReport report) {
         ObjectNode json = SnakeCaseJson.object(report);
         for (int i = 0; i < report.anomalies().size(); i++) {

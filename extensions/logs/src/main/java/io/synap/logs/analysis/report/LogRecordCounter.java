@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts records: all of them, and by level, by pattern and by time. Its memory is bounded. Confined to one thread. */
 final class LogRecordCounter {
-    /** Each takes at most about 2 KB. */
+    /** The pattern limit. A pattern takes at most about 2 KB. */
     static final int PATTERNS_MAX = 10_000;
 
     static final int TEXT_CHARS_MAX = 500;
 
-    /** As much as the rules for classes read. */
+    /** Equals the example length that classification rules read. */
     private static final int EXAMPLE_CHARS_MAX = 1000;
 
-    /** Beyond so many in all, the records of a pattern are told apart only by their level. */
+    /** Beyond this total of exception variants, a pattern's records are distinguished only by level. */
     private static final int VARIANTS_MAX = 2000;
 
-    /** The records of a pattern that have the same level and exception, and so the same class. */
+    /** The records of a pattern that share a level and exception, and therefore a classification. */
     static final class Variant {
         final LogEntryLevel level;
         final String example;
@@ -38,7 +38,7 @@ final class LogRecordCounter {
 
         private Variant(ParsedLogEntry entry, @Nullable LoggedException exception) {
             level = entry.level();
-            // The end of a long stack trace says more than its start.
+            // Use an excerpt if the exception appears only late in a long stack trace.
             example = TextTruncation.truncate(
                     exception == null
                                     || TextTruncation.truncate(entry.body(), TEXT_CHARS_MAX)
@@ -64,7 +64,7 @@ final class LogRecordCounter {
             this.id = id;
         }
 
-        /** The most frequent one of the most severe level. */
+        /** Returns the most frequent variant among those with the highest level. */
         Variant dominantVariant() {
             return Collections.max(
                     variants.values(),
@@ -81,7 +81,7 @@ final class LogRecordCounter {
         }
     }
 
-    /** All records as if they had one pattern. */
+    /** The totals across all patterns. */
     final PatternCounts total = new PatternCounts("");
 
     long lines;
@@ -140,7 +140,7 @@ final class LogRecordCounter {
         return patterns.size() < PATTERNS_MAX || patterns.containsKey(patternId);
     }
 
-    /** The most frequent first, with their present templates. */
+    /** Returns the patterns with their current templates, most frequent first. */
     List<PatternCounts> patterns(PatternLookup patternLookup) {
         patterns.forEach((id, pattern) -> patternLookup.find(id)
                 .ifPresent(summary -> pattern.template = TextTruncation.truncate(summary.template(), TEXT_CHARS_MAX)));
@@ -155,7 +155,7 @@ final class LogRecordCounter {
         return counts;
     }
 
-    /** Null without records. */
+    /** Returns the mean of the parsed and mined fractions, or null if there are no records. */
     @Nullable
     Double accuracy() {
         return total.count == 0 ? null : (parsed + mined) / (2.0 * total.count);

@@ -27,8 +27,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The events of any room as records. It mines them first, so that each record has the pattern that it has at the end. The patterns
- * of the project do not change. Confined to one thread, which may wait.
+ * Reads the events of any room as log records, in two passes. The first mines patterns, so that the second assigns each
+ * record its final pattern. The project's own patterns are unaffected. Confined to one thread, which may block.
  */
 final class RoomPatternMiner {
     private static final long MINER_BYTES_MAX = 8 << 20;
@@ -50,12 +50,12 @@ final class RoomPatternMiner {
         filter = LogRecordQuery.filter(scope.filters());
     }
 
-    /** Comes before {@link #forEach}. */
+    /** Runs the mining pass. Call before {@link #forEach}. */
     void mine(FilteredLogScan.Progress progress) {
         var _ = forEachEntry((_, entry) -> miner.add(entry), progress);
     }
 
-    /** As {@link FilteredLogScan#forEach}. */
+    /** Emits the matching records, like {@link FilteredLogScan#forEach}. */
     boolean forEach(Consumer<Found> reader, FilteredLogScan.Progress progress) {
         return forEachEntry(
                 (event, entry) -> {
@@ -92,7 +92,7 @@ final class RoomPatternMiner {
                 return false;
             }
             eventsRead += batch.size();
-            // Each line is whole, so it gives one entry.
+            // Each line is marked as complete, so it yields exactly one entry.
             List<ParsedLogEntry> entries = parser.parse(
                     batch.stream().map(RoomPatternMiner::line).toList(),
                     zone,
@@ -104,7 +104,7 @@ final class RoomPatternMiner {
         return true;
     }
 
-    /** The data of an event; of one that XADD has written without data, its fields as JSON. */
+    /** Converts an event's data to a log line. For an XADD entry without data, uses its fields as JSON. */
     private static RawLogLine line(RoomEvent<byte[]> event) {
         byte[] data = event.data().orElseGet(() -> SnakeCaseJson.write(event.fields()));
         return new RawLogLine(

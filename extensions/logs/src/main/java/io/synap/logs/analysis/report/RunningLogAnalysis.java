@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** An analysis that has not ended, on the server that runs it. Thread-safe. */
+/** The in-memory state of a queued or running analysis. Thread-safe. */
 final class RunningLogAnalysis {
-    /** After so long without a further line, an analysis stops waiting for its lines. */
+    /** An analysis stops waiting for input after this long without progress. */
     private static final Duration INPUT_IDLE_TIMEOUT = Duration.ofSeconds(60);
 
     private final AnalysisId id;
@@ -28,9 +28,7 @@ final class RunningLogAnalysis {
     private long lastInputProgress = -1;
     private long lastProgressNanos;
 
-    /**
-     * @param markerOffset of its event in the room of the queue; -1 if it has none
-     */
+    /** @param markerOffset the offset of the recovery marker in the queue room, or -1 if there is none */
     RunningLogAnalysis(AnalysisId id, CompletionNotifier.Recipient recipient, SynapClient client, long markerOffset) {
         this.id = id;
         this.recipient = recipient;
@@ -47,7 +45,7 @@ final class RunningLogAnalysis {
         return endLatch.getCount() == 0;
     }
 
-    /** Returns when it is over, or after this time. */
+    /** Blocks until the analysis ends or the timeout expires. */
     void await(Duration timeout) {
         try {
             var _ = endLatch.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -69,12 +67,12 @@ final class RunningLogAnalysis {
         isLarge = true;
     }
 
-    /** Leaves the event by which the next leader finds it. */
+    /** Writes the recovery marker that lets the next leader resume the analysis. */
     void writeMarker() {
         markerOffset = queue.put(id.text(), recipient);
     }
 
-    /** @param inputProgress any number that grows while its lines arrive */
+    /** @param inputProgress a counter that increases while input lines arrive */
     synchronized boolean shouldKeepWaiting(long inputProgress) {
         if (inputProgress != lastInputProgress) {
             lastInputProgress = inputProgress;
@@ -90,7 +88,9 @@ final class RunningLogAnalysis {
         }
     }
 
-    /** The mark goes last, so that the next leader repeats a notice that a crash has prevented. */
+    /**
+     * Publishes the final status before removing the marker, so that after a crash the next leader publishes it again.
+     */
     synchronized void end(Optional<AnalysisMetadata> ended, CompletionNotifier notifier) {
         if (!hasEnded()) {
             AnalysisStatusEvent event = AnalysisStatusEvent.end(id, ended);
@@ -103,7 +103,7 @@ final class RunningLogAnalysis {
         }
     }
 
-    /** An administrator can have deleted the room. */
+    /** Ignores a missing room, which an administrator may have deleted. */
     private void publish(AnalysisStatusEvent event) {
         StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> statusEvents.put(id.text(), event));
     }

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Extracts the durations from an entry. It never guesses a unit. Confined to one thread. */
 public final class DurationExtractor {
-    /** 30 days. A greater value is a point in time, such as {@code created_ms}. */
+    /**
+     * The longest plausible duration, 30 days. Larger values are assumed to be timestamps, such as {@code created_ms}.
+     */
     public static final double MILLIS_MAX = 30 * 86_400_000.0;
 
     private static final int PER_ENTRY_MAX = 8;
@@ -19,20 +21,20 @@ public final class DurationExtractor {
     private static final int WORD_CHARS_MAX = 64;
     private static final int NAMES_MAX = 4096;
 
-    /** Milliseconds of each. */
+    /** Maps each unit name to its length in milliseconds. */
     private static final Map<String, Double> UNITS = units();
 
-    /** The variables of nginx, which are seconds. */
+    /** Matches nginx timing variables, which are in seconds. */
     private static final Pattern NGINX_TIMING =
             Pattern.compile("u?rt|request_time|upstream_(response|connect|header)_time");
 
     private static final Pattern WORD_START = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|[-.]");
 
-    /** Such a value is a setting or an age, and no time that something has taken. */
+    /** Matches the names of settings and ages, which are not elapsed times. */
     private static final Pattern NOT_ELAPSED_TIME = Pattern.compile(
             "timeout|interval|threshold|(^|_)(ttl|age|limit|max|per|every|uptime|retention)(_|$)|expir");
 
-    /** @param unitMillis in milliseconds; 0 if the name has none */
+    /** @param unitMillis the unit implied by the field name in milliseconds, or 0 if there is none */
     private record Name(boolean isElapsedTime, double unitMillis) {}
 
     /** @param millis NaN if the number has no unit */
@@ -53,7 +55,10 @@ public final class DurationExtractor {
         return units;
     }
 
-    /** Milliseconds by the name of the attribute or key; {@code message}, {@code message 2} and so on for those without. */
+    /**
+     * Returns the durations in milliseconds by attribute or key name. Unnamed ones are keyed {@code message},
+     * {@code message 2} and so on.
+     */
     public Map<String, Double> of(ParsedLogEntry entry) {
         Map<String, Double> durations = new LinkedHashMap<>();
         extractFromMessage(entry.message(), durations);
@@ -103,7 +108,10 @@ public final class DurationExtractor {
         }
     }
 
-    /** Empty if it has a digit, because then it is probably a value. */
+    /**
+     * Returns the word that ends at {@code end}, or an empty string if it contains a digit and is thus probably a
+     * value.
+     */
     private static String wordBefore(String text, int end) {
         int start = end;
         while (start > 0
@@ -121,7 +129,7 @@ public final class DurationExtractor {
         return names.computeIfAbsent(key, _ -> {
             String words = WORD_START.matcher(key).replaceAll("_").toLowerCase(Locale.ROOT);
             String last = words.substring(words.lastIndexOf('_') + 1);
-            // The names size_min and box_h are more common than such durations.
+            // The suffixes "min" and "h" are rarely time units, as in size_min and box_h.
             boolean isUnit = last.length() < words.length() && !last.equals("min") && !last.equals("h");
             // The responseTime of pino-http and Fastify is in milliseconds.
             double unitMillis = key.equals("responseTime")
@@ -131,13 +139,15 @@ public final class DurationExtractor {
         });
     }
 
-    /** Not within an id, a path, a time of day or a negative number. */
+    /** Whether a number can start here, as opposed to inside an id, path, time of day or negative number. */
     private static boolean startsValue(String text, int index) {
         char before = index == 0 ? ' ' : text.charAt(index - 1);
         return " \t=([{<>~\"'|".indexOf(before) >= 0 || ((before == ':' || before == ',') && !isDigit(text, index - 2));
     }
 
-    /** A number with its unit, or several as in {@code 1h2m3.5s}; null if the digits start something else. */
+    /**
+     * Parses a number with an optional unit, or a compound such as {@code 1h2m3.5s}. Returns null for anything else.
+     */
     private static @Nullable Value parseValue(String text, int start) {
         double millis = 0;
         int parts = 0;
@@ -164,7 +174,7 @@ public final class DurationExtractor {
         return null;
     }
 
-    /** Alone, 512m and 3d are more often something else. */
+    /** Accepts "m" and "d" only in compound durations, because 512m and 3d usually mean something else. */
     private static double unitMillis(String word, boolean isCompound) {
         if (isCompound && (word.equals("m") || word.equals("d"))) {
             return word.equals("m") ? 6e4 : 8.64e7;
@@ -181,7 +191,7 @@ public final class DurationExtractor {
         return !Character.isLetterOrDigit(next) && next != '=' && !(isJoined && "._-/:".indexOf(next) >= 0);
     }
 
-    /** With decimal places, and with commas between thousands. */
+    /** Returns the end of a number, including decimals and thousands separators. */
     private static int numberEnd(String text, int start) {
         int index = digitsEnd(text, start);
         while (text.startsWith(",", index) && digitsEnd(text, index + 1) == index + 4 && index - start < WORD_CHARS_MAX) {

@@ -17,12 +17,12 @@ public final class LogSourceNameLookup {
         byId.values().removeIf(String::isEmpty);
     }
 
-    /** The id itself if it has no name. */
+    /** Returns the display name, falling back to the id. */
     public String of(String id) {
         return byId.getOrDefault(id, id);
     }
 
-    /** Adds {@code source_name} to what has a {@code source}. */
+    /** Adds {@code source_name} for the row's {@code source} field. */
     public ObjectNode addTo(ObjectNode row) {
         return row.put(
                 "source_name", row.hasNonNull("source") ? of(row.get("source").asText()) : null);

@@ -14,11 +14,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exception of a record, from its stack trace or its attributes. Of a chain it is the one printed last. Immutable.
+ * An exception parsed from a record's stack trace or attributes. For a cause chain, it is the last one printed.
+ * Immutable.
  *
- * @param type empty if the record has only the text of an error, as is usual in Go
- * @param origin the innermost frame outside libraries, without its line number, which a deployment changes; can be empty
- * @param chainStart the type and the message of the exception that is printed first; can be empty
+ * @param type empty if the record has only an error message, as is usual in Go
+ * @param origin the innermost application frame without its line number, which changes between deployments; may be
+ *     empty
+ * @param chainStart the type and message of the first exception printed; may be empty
  */
 public record LoggedException(String type, String message, String origin, String chainStart) {
     private static final List<String> TYPE_ATTRIBUTES = List.of(
@@ -53,7 +55,7 @@ public record LoggedException(String type, String message, String origin, String
     /** A name such as {@code java.io.IOException}, anywhere in a line. */
     private static final Pattern EXCEPTION_NAME = Pattern.compile(
             "(?<![\\w.$\\\\/])([\\w.$\\\\]++(?:::\\w++){0,4}+)(?<=Exception|Error|panic)(?: \\[\\w++])?(?:: (.*)|$)");
-    /** Any class name, at a place where a trace has its exception. */
+    /** Matches any class name. Used only on lines where a stack trace must name its exception. */
     private static final Pattern ANY_CLASS_HEADER = Pattern.compile("(?:Caused by: )?([\\w.$]++)(?:: (.*))?");
 
     /** The start of a stack from the PostgreSQL driver of Node.js. */
@@ -67,7 +69,7 @@ public record LoggedException(String type, String message, String origin, String
             Pattern.compile("-packages/|/lib/python|<frozen|node_modules|node:|/usr/(?:share|lib)/|/gems/|/vendor/"
                 + "|/src/(?:runtime|net)/|/pkg/mod/|<anonymous>\\)|^(?:javax?|jakarta|jdk|sun|com\\.(?:sun|zaxxer|mysql|fasterxml)|kotlin|scala|System|Microsoft"
                 + "|io\\.(?:netty|vertx)|org\\.(?:apache|springframework|hibernate|postgresql|eclipse))\\.");
-    /** Directories too, because each release can have its own. */
+    /** Matches the release-specific parts of a frame, such as line numbers and directories. */
     private static final Pattern POSITION = Pattern.compile(
             "[^\\s(\"/]*+/|\"|, line \\d++,?|:(?:line )?\\d++|\\(\\d++\\).*| \\+0x.*| ~?\\[.*|\\$\\d++");
 
@@ -81,7 +83,7 @@ public record LoggedException(String type, String message, String origin, String
         this(type, message, origin, "");
     }
 
-    /** Null if the entry has none. */
+    /** Extracts the entry's exception, or returns null if there is none. */
     public static @Nullable LoggedException of(ParsedLogEntry entry) {
         String stack = LoggedRequest.firstAttribute(entry, STACK_ATTRIBUTES);
         boolean isRoutine =
@@ -123,7 +125,7 @@ public record LoggedException(String type, String message, String origin, String
                 && !text.contains(":in ")) {
             return null;
         }
-        LoggedException found = new LoggedException("", "", "");
+        LoggedException lastHeader = new LoggedException("", "", "");
         String origin = "";
         String chainStart = "";
         boolean inTraceback = false;
@@ -136,7 +138,7 @@ public record LoggedException(String type, String message, String origin, String
             // Python prints source lines between its frames, and the innermost frame last.
             LoggedException header = isIndented && (isFrame || inTraceback) ? null : parseHeader(line, inTraceback);
             if (header != null) {
-                found = header;
+                lastHeader = header;
                 chainStart = chainStart.isEmpty() ? header.headline() : chainStart;
                 wantsFrame = true;
                 inTraceback = false;
@@ -148,11 +150,11 @@ public record LoggedException(String type, String message, String origin, String
                 origin = wantsFrame && !origin.isEmpty() ? origin : location;
             }
         }
-        return found.type.isEmpty() && origin.isEmpty()
+        return lastHeader.type.isEmpty() && origin.isEmpty()
                 ? null
                 : new LoggedException(
-                        TextTruncation.truncate(found.type, NAME_CHARS_MAX),
-                        found.message,
+                        TextTruncation.truncate(lastHeader.type, NAME_CHARS_MAX),
+                        lastHeader.message,
                         TextTruncation.truncate(POSITION.matcher(origin).replaceAll(""), NAME_CHARS_MAX),
                         chainStart);
     }
@@ -171,7 +173,7 @@ public record LoggedException(String type, String message, String origin, String
                 : null;
     }
 
-    /** It cuts between words, because redaction does not recognize the start of a secret. */
+    /** Returns the first line, truncated at a word boundary, because redaction may not recognize a partial secret. */
     public static String firstLine(String text) {
         int end = text.indexOf('\n') < 0 ? text.length() : text.indexOf('\n');
         return end <= LINE_CHARS_MAX
@@ -198,7 +200,10 @@ public record LoggedException(String type, String message, String origin, String
         return type.isEmpty() || message.isEmpty() ? type + message : type + ": " + message;
     }
 
-    /** The first words of the message that are no values. They separate the failures of a general type such as {@code OSError}. */
+    /**
+     * Returns the first purely alphabetic words of the message. They distinguish failures of a generic type such as
+     * {@code OSError}.
+     */
     public String messageSignature() {
         return WORD.matcher(message)
                 .results()

@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP request that a record reports. Immutable.
+ * An HTTP request parsed from a log record. Immutable.
  *
- * @param route the method and the path, with {@code :id} for variable segments; empty without a path
- * @param hasOwnMessage whether the record says more than an access log does
+ * @param route the method and path, with {@code :id} for variable segments; empty if there is no path
+ * @param hasOwnMessage whether the message has content beyond an access log line
  */
 public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
     private static final Pattern IN_MESSAGE = Pattern.compile(

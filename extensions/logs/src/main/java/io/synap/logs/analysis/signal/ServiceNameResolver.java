@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/** Names the service of a record: by its attributes or stream labels, or else by its file or source. Confined to one thread. */
+/**
+ * Resolves a record's service name from its attributes or stream labels, falling back to its file or source name.
+ * Confined to one thread.
+ */
 public final class ServiceNameResolver {
     private static final List<String> ATTRIBUTES =
             List.of("service.name", "service", "service_name", "app", "container_name");
@@ -24,7 +27,7 @@ public final class ServiceNameResolver {
         this.sourceNames = sourceNames;
     }
 
-    /** The rotated files of one log have the same name. */
+    /** Returns the service name. Rotation suffixes are stripped, so that all files of one log share a name. */
     public String of(Found record) {
         String name = LoggedRequest.firstAttribute(record.entry(), ATTRIBUTES);
         if (name.isEmpty()) {

@@ -1,8 +1,8 @@
 package io.synap.logs.analysis.signal;
 
-/** The coarsest unit in which all timestamps of a series are whole: a millisecond, a second or a minute. Confined to one thread. */
+/** Infers the timestamp precision of a series: millisecond, second or minute. Confined to one thread. */
 public final class TimestampResolution {
-    /** A few records of a scheduled job are at whole minutes whatever their format. */
+    /** Minute precision needs this many records, because scheduled jobs log at whole minutes in any format. */
     private static final int MINUTE_RECORDS_MIN = 30;
 
     private long unitMillis = 60_000;

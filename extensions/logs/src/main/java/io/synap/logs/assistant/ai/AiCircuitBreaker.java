@@ -7,8 +7,8 @@ import java.time.Duration;
 final class AiCircuitBreaker {
     /**
      * @param state {@code closed}, {@code open} or {@code half_open}
-     * @param failures in a row
-     * @param retryInMs until it is half open
+     * @param failures the number of consecutive failures
+     * @param retryInMs the time until the breaker becomes half-open
      */
     record Status(String provider, String state, int failures, long retryInMs, String lastError) {}
 
@@ -21,8 +21,8 @@ final class AiCircuitBreaker {
     private boolean isProbing;
     private String lastError = "";
 
-    /** Grows when it opens, probes or is reset, so that the end of an earlier call changes nothing. */
-    private long round;
+    /** Incremented when the breaker opens, probes or is reset, so that results of earlier calls are ignored. */
+    private long generation;
 
     AiCircuitBreaker(String provider, int failuresMax, Duration open, Clock clock) {
         this.provider = provider;
@@ -32,13 +32,13 @@ final class AiCircuitBreaker {
     }
 
     /**
-     * Admits a call, which must {@link #releasePermit} with the result of this method.
+     * Admits a call and returns a permit, which must be passed to {@link #releasePermit}.
      *
      * @throws AiProviderFailure BREAKER_OPEN
      */
     synchronized long acquirePermit() {
         if (!isOpen()) {
-            return round;
+            return generation;
         }
         long wait = retryInMillis();
         if (wait > 0 || isProbing) {
@@ -48,18 +48,18 @@ final class AiCircuitBreaker {
                             + Math.max(1, Math.ceilDiv(wait, 1000)) + " s, or reset the breaker");
         }
         isProbing = true;
-        return ++round;
+        return ++generation;
     }
 
-    synchronized void succeeded(long call) {
-        if (call == round) {
+    synchronized void recordSuccess(long permit) {
+        if (permit == generation) {
             failures = 0;
         }
     }
 
-    /** Returns whether this failure has opened it. */
-    synchronized boolean failed(long call, String error) {
-        if (call != round) {
+    /** Records a failure and returns whether it opened the breaker. */
+    synchronized boolean recordFailure(long permit, String error) {
+        if (permit != generation) {
             return false;
         }
         failures++;
@@ -67,20 +67,20 @@ final class AiCircuitBreaker {
         if (isOpen()) {
             openedMillis = clock.millis();
             isProbing = false;
-            round++;
+            generation++;
         }
         return isOpen();
     }
 
-    /** After every call. If a probe has shown nothing about the provider, the next call is one. */
-    synchronized void releasePermit(long call) {
-        isProbing &= call != round;
+    /** Must be called after every call. If a probe was inconclusive, the next call becomes the probe. */
+    synchronized void releasePermit(long permit) {
+        isProbing &= permit != generation;
     }
 
     synchronized void reset() {
         failures = 0;
         isProbing = false;
-        round++;
+        generation++;
     }
 
     synchronized boolean isOpen() {
@@ -92,9 +92,9 @@ final class AiCircuitBreaker {
         return new Status(provider, wait > 0 ? "open" : isOpen() ? "half_open" : "closed", failures, wait, lastError);
     }
 
-    /** A clock that is set back ends the wait. */
+    /** Returns the remaining open time, or 0 if the clock was set back. */
     private long retryInMillis() {
-        long passed = clock.millis() - openedMillis;
-        return passed < 0 ? 0 : Math.max(0, openMillis - passed);
+        long elapsedMillis = clock.millis() - openedMillis;
+        return elapsedMillis < 0 ? 0 : Math.max(0, openMillis - elapsedMillis);
     }
 }

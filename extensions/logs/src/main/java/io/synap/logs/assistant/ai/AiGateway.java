@@ -15,13 +15,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a project's AI providers in fallback order. It sends texts as they are, so its caller redacts them, and it
- * offers no tools to a model. Its methods wait, and check no permission. Thread-safe.
+ * Calls a project's AI providers in fallback order, through the response cache. Text is sent verbatim, so callers must
+ * redact it. No tools are offered to the model. Methods block and check no permissions. Thread-safe.
  */
 public final class AiGateway {
     public static final int ANSWER_TOKENS_MAX = (int) AssistantDescriptors.ANSWER_TOKENS.max();
 
-    /** The errors which say that no model has answered. */
+    /** The error codes that mean no model produced an answer. */
     public static final Set<ErrorCode> FAILURES =
             Set.of(ErrorCode.AI_NOT_CONFIGURED, ErrorCode.AI_REFUSED, ErrorCode.AI_FAILED);
 
@@ -33,9 +33,9 @@ public final class AiGateway {
     }
 
     /**
-     * @param answerTokensMax from 1 to {@link #ANSWER_TOKENS_MAX}; the reasoning of a model counts too
-     * @param fresh whether to ask although the cache has an answer
-     * @param isGone whether nobody waits for the answer any more, which cancels the call
+     * @param answerTokensMax from 1 to {@link #ANSWER_TOKENS_MAX}, including reasoning tokens
+     * @param fresh whether to bypass the cache
+     * @param isGone whether the caller has disconnected, which cancels the call
      */
     public record Options(int answerTokensMax, boolean fresh, BooleanSupplier isGone) {}
 
@@ -45,9 +45,9 @@ public final class AiGateway {
     }
 
     /**
-     * @param inputTokens as the provider has counted them; 0 if it has not said
-     * @param cost by the prices in the settings; null if they have none for the model, and 0 if the answer is cached
-     * @param truncated whether the limit of tokens or a filter of the provider has ended the text
+     * @param inputTokens as reported by the provider, or 0 if not reported
+     * @param cost computed from the configured prices; null if the model has none, and 0 for a cached answer
+     * @param truncated whether the token limit or a content filter ended the text
      */
     public record Answer(
             String text,
@@ -58,7 +58,7 @@ public final class AiGateway {
             @Nullable Double cost,
             boolean cached,
             boolean truncated) {
-        Answer again() {
+        Answer asCached() {
             return new Answer(text, provider, model, inputTokens, outputTokens, 0.0, true, truncated);
         }
     }
@@ -83,49 +83,49 @@ public final class AiGateway {
      * @throws SynapException PROJECT_NOT_FOUND
      */
     public boolean isAvailable(String project) {
-        return !providerRegistry.of(project).isEmpty();
+        return !providerRegistry.fallbackOrder(project).isEmpty();
     }
 
     /**
-     * Returns the whole answer. After the first piece no other attempt is made, so no text comes twice.
+     * Returns the complete answer. Never retries after the first chunk was delivered, so no text is repeated.
      *
-     * @param pieces null if nobody reads along; then a broken answer is asked for again
-     * @throws SynapException PROJECT_NOT_FOUND; AI_NOT_CONFIGURED, AI_REFUSED or AI_FAILED, with a message for the user. AI_FAILED
-     *     can follow pieces
-     * @throws IOException of {@code pieces}, or if the caller is gone
+     * @param chunkSink null for no streaming, in which case an interrupted answer is retried
+     * @throws SynapException PROJECT_NOT_FOUND; AI_NOT_CONFIGURED, AI_REFUSED or AI_FAILED with a user-facing
+     *     message. AI_FAILED can follow delivered chunks
+     * @throws IOException if {@code chunkSink} throws it or the caller has disconnected
      */
     public Answer generate(
-            String project, String system, List<Message> messages, Options options, @Nullable ChunkSink pieces)
+            String project, String system, List<Message> messages, Options options, @Nullable ChunkSink chunkSink)
             throws IOException {
-        LogProjectDefinition found = store.metadata().project(project);
-        List<String> order = providerRegistry.of(found);
-        if (order.isEmpty()) {
-            throw providerRegistry.none(project);
+        LogProjectDefinition projectDefinition = store.metadata().project(project);
+        List<String> fallbackOrder = providerRegistry.fallbackOrder(projectDefinition);
+        if (fallbackOrder.isEmpty()) {
+            throw providerRegistry.notConfiguredError(project);
         }
-        AiRequest question = new AiRequest(system, messages, options, pieces);
+        AiRequest aiRequest = new AiRequest(system, messages, options, chunkSink);
         try {
-            return cache().get(found, order, question, () -> firstAnswer(order, question));
+            return cache().get(projectDefinition, fallbackOrder, aiRequest, () -> generateWithFallback(fallbackOrder, aiRequest));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
     }
 
-    private Answer firstAnswer(List<String> order, AiRequest question) throws IOException, InterruptedException {
+    private Answer generateWithFallback(List<String> fallbackOrder, AiRequest aiRequest) throws IOException, InterruptedException {
         List<String> reasons = new ArrayList<>();
-        boolean mayPass = false;
-        for (String choice : order) {
+        boolean anyRetryable = false;
+        for (String choice : fallbackOrder) {
             try {
-                return providerRegistry.provider(choice).generate(providerRegistry.model(choice), question);
+                return providerRegistry.provider(choice).generate(providerRegistry.model(choice), aiRequest);
             } catch (AiProviderFailure e) {
                 reasons.add(choice + ": " + e.getMessage());
-                mayPass |= e.kind.mayPass;
-                if (question.hasDelivered()) {
+                anyRetryable |= e.kind.isRetryable;
+                if (aiRequest.hasDelivered()) {
                     throw new SynapException(ErrorCode.AI_FAILED, "the answer is incomplete. " + reasons.getLast());
                 }
             }
         }
-        throw new SynapException(mayPass ? ErrorCode.AI_FAILED : ErrorCode.AI_REFUSED, String.join(". ", reasons));
+        throw new SynapException(anyRetryable ? ErrorCode.AI_FAILED : ErrorCode.AI_REFUSED, String.join(". ", reasons));
     }
 
     synchronized AiResponseCache cache() {

@@ -32,22 +32,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP request to a provider and its response events, with size and time limits. The network fills a buffer, so a
- * slow reader does not use up the provider's time. Confined to the calling thread, except for the
- * {@link HttpAndMailTransport.Receiver}.
+ * One HTTP request to a provider, with server-sent event parsing and size and time limits. The response is buffered, so
+ * a slow consumer does not cause a provider timeout. Confined to the calling thread, except for the
+ * {@link HttpAndMailTransport.Receiver} callbacks.
  */
 final class AiHttpExchange implements HttpAndMailTransport.Receiver {
-    static final int ANSWER_BYTES_MAX = 4 << 20;
+    static final int RESPONSE_BYTES_MAX = 4 << 20;
     static final int EVENT_BYTES_MAX = 256 << 10;
 
-    /** The library keeps all events of an answer. */
+    /** Bounds the heap, because LangChain4j retains all events of a response. */
     static final int EVENTS_MAX = 3 * AiGateway.ANSWER_TOKENS_MAX;
 
-    /** The heap of the process for what answers have beyond {@link #OWN_BYTES}. */
+    /** The process-wide heap budget for response bytes beyond {@link #UNSHARED_BYTES_MAX} per exchange. */
     private static final Semaphore SHARED_BYTES = new Semaphore(16 << 20);
 
-    private static final int OWN_BYTES = 512 << 10;
-    private static final int SAID_CHARS_MAX = 300;
+    private static final int UNSHARED_BYTES_MAX = 512 << 10;
+    private static final int PROVIDER_MESSAGE_CHARS_MAX = 300;
     private static final Duration STREAM_MAX = Duration.ofHours(1);
     private static final int CAUSES_MAX = 10;
     private static final int KEY_PART_CHARS = 8;
@@ -60,7 +60,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
          * @param name empty if the event has none
          * @param json the parsed data; missing for {@link ChatModelCall#DONE}
          */
-        boolean accept(String name, String data, JsonNode json) throws IOException;
+        boolean accept(String eventName, String data, JsonNode json) throws IOException;
     }
 
     final String key;
@@ -68,21 +68,21 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private final AiSettings settings;
     private final HttpAndMailTransport outboundTransport;
     private final Clock clock;
-    private final AiRequest question;
+    private final AiRequest aiRequest;
     private final long startNanos = System.nanoTime();
     private long deadlineNanos;
 
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
     private final StringBuilder data = new StringBuilder();
-    private String name = "";
-    private boolean isAfterReturn;
-    private int events;
-    private boolean isOver;
-    private boolean mayHaveArrived;
+    private String eventName = "";
+    private boolean isAfterCarriageReturn;
+    private int eventCount;
+    private boolean isStreamComplete;
+    private boolean mayHaveReachedProvider;
 
     // Guarded by this.
-    private final ByteArrayOutputStream arrived = new ByteArrayOutputStream();
-    private CompletableFuture<Boolean> news = new CompletableFuture<>();
+    private final ByteArrayOutputStream receiveBuffer = new ByteArrayOutputStream();
+    private CompletableFuture<Boolean> dataAvailable = new CompletableFuture<>();
     private long bytes;
     private int sharedBytes;
     private @Nullable AiProviderFailure overflow;
@@ -90,19 +90,19 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private volatile int status;
     private volatile String retryAfter = "";
 
-    /** It reads the file of the key each time, so that can be replaced while the server runs. */
+    /** Reads the key file for each exchange, so that the key can be rotated without a restart. */
     AiHttpExchange(
             AiSettings.Provider provider,
             AiSettings settings,
             HttpAndMailTransport outboundTransport,
             Clock clock,
-            AiRequest question,
+            AiRequest aiRequest,
             long deadlineNanos) {
         this.provider = provider;
         this.settings = settings;
         this.outboundTransport = outboundTransport;
         this.clock = clock;
-        this.question = question;
+        this.aiRequest = aiRequest;
         this.deadlineNanos = deadlineNanos;
         try {
             key = (provider.keyFile().isEmpty()
@@ -116,32 +116,32 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
             throw misconfigured("the provider has no key; give the server "
                     + provider.type().apiKeyVariable() + ", or set key_file");
         }
-        if (!key.chars().allMatch(each -> each > ' ' && each <= '~')) {
+        if (!key.chars().allMatch(character -> character > ' ' && character <= '~')) {
             throw misconfigured("the key has a blank or a character that is not ASCII; correct it");
         }
     }
 
     /**
-     * Returns when the answer has ended, and closes the connection in any case.
+     * Blocks until the response has ended, and always closes the connection.
      *
-     * @throws AiProviderFailure unless the provider has sent events
+     * @throws AiProviderFailure if the provider does not return a valid event stream
      */
-    void post(URI url, Map<String, String> headers, byte[] body, Events to) throws IOException, InterruptedException {
+    void post(URI url, Map<String, String> headers, byte[] body, Events eventHandler) throws IOException, InterruptedException {
         CompletableFuture<?> response = outboundTransport.send("POST", url, addresses(url), headers, body, this);
-        mayHaveArrived = true;
+        mayHaveReachedProvider = true;
         try {
-            var _ = response.whenComplete((_, _) -> news().complete(true));
+            var _ = response.whenComplete((_, _) -> dataAvailable().complete(true));
             for (boolean hasEnded = false; !hasEnded; ) {
-                if (!response.isDone() && !question.await(news(), deadlineNanos)) {
-                    throw late();
+                if (!response.isDone() && !aiRequest.await(dataAvailable(), deadlineNanos)) {
+                    throw timeoutFailure();
                 }
                 hasEnded = response.isDone();
-                read(take(), to);
-                if (isOver) {
+                read(drainBuffer(), eventHandler);
+                if (isStreamComplete) {
                     return;
                 }
                 if (!response.isDone() && System.nanoTime() - deadlineNanos > 0) {
-                    throw late();
+                    throw timeoutFailure();
                 }
             }
             if (status != 0 && status != 200) {
@@ -149,12 +149,12 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                 throw failure(status, json.isArray() ? json.path(0) : json);
             }
             if (response.isCompletedExceptionally()) {
-                mayHaveArrived = false;
+                mayHaveReachedProvider = false;
                 throw unreachable(response.exceptionNow());
             }
             // Some providers leave out the empty line after the last event.
-            read(new byte[] {'\n', '\n', '\n'}, to);
-            if (events == 0) {
+            read(new byte[] {'\n', '\n', '\n'}, eventHandler);
+            if (eventCount == 0) {
                 throw misconfigured("the answer is no stream of events; check the provider's url");
             }
         } finally {
@@ -163,9 +163,9 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         }
     }
 
-    /** Whether the provider has started an answer, or can have been at work on one when the wait ended. */
+    /** Whether the provider started responding, or may have been processing the request when the wait ended. */
     boolean mayBeBilled() {
-        return status == 200 || (status == 0 && mayHaveArrived);
+        return status == 200 || (status == 0 && mayHaveReachedProvider);
     }
 
     private List<InetAddress> addresses(URI url) throws IOException, InterruptedException {
@@ -178,8 +178,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         try {
             allowed.check(url);
             CompletableFuture<List<InetAddress>> resolved = outboundTransport.resolve(url);
-            if (!question.await(resolved, deadlineNanos)) {
-                throw late();
+            if (!aiRequest.await(resolved, deadlineNanos)) {
+                throw timeoutFailure();
             }
             if (resolved.isCompletedExceptionally()) {
                 throw unreachable(resolved.exceptionNow());
@@ -202,17 +202,17 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         if (isClosed || overflow != null) {
             return;
         }
-        int shared = bytes > OWN_BYTES ? chunk.length : 0;
-        if (bytes > ANSWER_BYTES_MAX) {
-            overflow = tooMuch("an answer of more than " + (ANSWER_BYTES_MAX >> 20) + " MB");
+        int shared = bytes > UNSHARED_BYTES_MAX ? chunk.length : 0;
+        if (bytes > RESPONSE_BYTES_MAX) {
+            overflow = sizeLimitFailure("an answer of more than " + (RESPONSE_BYTES_MAX >> 20) + " MB");
         } else if (SHARED_BYTES.tryAcquire(shared)) {
             sharedBytes += shared;
-            arrived.writeBytes(chunk);
+            receiveBuffer.writeBytes(chunk);
         } else {
             overflow = new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "too many long answers arrive at once; try again");
         }
-        news.complete(true);
+        dataAvailable.complete(true);
     }
 
     private synchronized void close() {
@@ -220,63 +220,63 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         SHARED_BYTES.release(sharedBytes);
     }
 
-    private synchronized CompletableFuture<Boolean> news() {
-        return news;
+    private synchronized CompletableFuture<Boolean> dataAvailable() {
+        return dataAvailable;
     }
 
-    private synchronized byte[] take() {
+    private synchronized byte[] drainBuffer() {
         if (overflow != null) {
             throw overflow;
         }
-        news = new CompletableFuture<>();
-        byte[] part = arrived.toByteArray();
-        arrived.reset();
+        dataAvailable = new CompletableFuture<>();
+        byte[] part = receiveBuffer.toByteArray();
+        receiveBuffer.reset();
         return part;
     }
 
-    /** The body of an error stays in {@link #line}. */
-    private void read(byte[] part, Events to) throws IOException {
-        for (byte each : part) {
-            if (status != 200 || (each != '\n' && each != '\r')) {
-                line.write(each);
-            } else if (each == '\r' || !isAfterReturn) {
-                endLine(to);
+    /** Parses a chunk of the event stream. For an error status, accumulates the body in {@link #line} instead. */
+    private void read(byte[] part, Events eventHandler) throws IOException {
+        for (byte character : part) {
+            if (status != 200 || (character != '\n' && character != '\r')) {
+                line.write(character);
+            } else if (character == '\r' || !isAfterCarriageReturn) {
+                endLine(eventHandler);
             }
-            isAfterReturn = each == '\r';
+            isAfterCarriageReturn = character == '\r';
             if (line.size() + data.length() > EVENT_BYTES_MAX) {
-                throw tooMuch("an event or an error of more than " + (EVENT_BYTES_MAX >> 10) + " KB");
+                throw sizeLimitFailure("an event or an error of more than " + (EVENT_BYTES_MAX >> 10) + " KB");
             }
         }
     }
 
-    private void endLine(Events to) throws IOException {
+    private void endLine(Events eventHandler) throws IOException {
         String text = line.toString(StandardCharsets.UTF_8);
         line.reset();
         // A stream of events can start with a byte order mark.
-        if (events == 0 && text.startsWith("\uFEFF")) {
+        if (eventCount == 0 && text.startsWith("\uFEFF")) {
             text = text.substring(1);
         }
         if (text.startsWith("event:")) {
-            name = text.substring("event:".length()).strip();
+            eventName = text.substring("event:".length()).strip();
         } else if (text.startsWith("data:")) {
             data.append(text, "data:".length(), text.length()).append('\n');
         } else if (text.isEmpty()) {
-            String whole = data.toString().strip();
-            if (!whole.isEmpty() && !isOver) {
-                isOver = to.accept(name, whole, checked(whole));
-                // A comment or a ping only shows that the connection is open.
-                if (!name.equals("ping")) {
+            String eventData = data.toString().strip();
+            if (!eventData.isEmpty() && !isStreamComplete) {
+                isStreamComplete = eventHandler.accept(eventName, eventData, parseAndValidateEvent(eventData));
+                // Keep-alive comments and pings do not extend the deadline.
+                if (!eventName.equals("ping")) {
                     extendDeadline();
                 }
             }
             data.setLength(0);
-            name = "";
+            eventName = "";
         }
     }
 
     private void extendDeadline() {
         long now = System.nanoTime();
-        if (!isOver && now - startNanos > STREAM_MAX.toNanos()) {
+        if (!isStreamComplete && now - startNanos > STREAM_MAX.toNanos()) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.TIMEOUT,
                     "the answer has not ended within " + STREAM_MAX.toMinutes() + " minutes; choose a faster model");
@@ -284,10 +284,10 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         deadlineNanos = now + settings.timeout().toNanos();
     }
 
-    /** The library overlooks errors in the streams of OpenAI and Gemini. */
-    private JsonNode checked(String event) {
-        if (++events > EVENTS_MAX) {
-            throw tooMuch("more than " + EVENTS_MAX + " events");
+    /** Parses an event and throws on in-stream errors, which LangChain4j misses for OpenAI and Gemini. */
+    private JsonNode parseAndValidateEvent(String event) {
+        if (++eventCount > EVENTS_MAX) {
+            throw sizeLimitFailure("more than " + EVENTS_MAX + " events");
         }
         JsonNode json = parse(event);
         if (json.hasNonNull("error")
@@ -312,19 +312,19 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         }
     }
 
-    private AiProviderFailure failure(int code, JsonNode answer) {
-        JsonNode error = answer.hasNonNull("error") ? answer.get("error") : answer;
-        // Servers that are built with FastAPI have a detail, which can be a structure.
+    private AiProviderFailure failure(int code, JsonNode responseBody) {
+        JsonNode error = responseBody.hasNonNull("error") ? responseBody.get("error") : responseBody;
+        // FastAPI servers report errors in "detail", which can be structured.
         JsonNode message = error.isTextual() ? error : error.path(error.has("message") ? "message" : "detail");
-        String said = message.isContainerNode() ? message.toString() : message.asText("");
+        String providerMessage = message.isContainerNode() ? message.toString() : message.asText("");
         return AiProviderFailure.of(
-                code, error, withoutKey(said), AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
+                code, error, redactApiKey(providerMessage), AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
     }
 
-    /** One short line, in which no word has a part of the key or is a masked key. */
-    private String withoutKey(String said) {
+    /** Shortens a message to one line, and replaces each word that contains part of the API key or a masked key. */
+    private String redactApiKey(String providerMessage) {
         int length = Math.min(KEY_PART_CHARS, key.length());
-        String text = TextTruncation.truncate(said, 4 * SAID_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
+        String text = TextTruncation.truncate(providerMessage, 4 * PROVIDER_MESSAGE_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
         String clean = WORD.matcher(text).replaceAll(word -> {
             boolean isKey = !key.isEmpty()
                     && (word.group().contains("***")
@@ -332,33 +332,33 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                                     .anyMatch(at -> word.group().contains(key.substring(at, at + length))));
             return isKey ? "[key]" : Matcher.quoteReplacement(word.group());
         });
-        return TextTruncation.truncate(clean, SAID_CHARS_MAX).strip();
+        return TextTruncation.truncate(clean, PROVIDER_MESSAGE_CHARS_MAX).strip();
     }
 
     private AiProviderFailure unreachable(Throwable cause) {
-        String why = withoutKey(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+        String reason = redactApiKey(Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
         if (Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
                 .limit(CAUSES_MAX)
                 .anyMatch(CertificateException.class::isInstance)) {
-            return misconfigured("the provider's certificate is not accepted (" + why
+            return misconfigured("the provider's certificate is not accepted (" + reason
                     + "); correct its url, or add its authority to the trust store of Java");
         }
         return new AiProviderFailure(
                 AiProviderFailure.Kind.FAILED,
                 status == 0
-                        ? "the provider cannot be reached (" + why + "); check that it runs, and its url"
-                        : "the connection to the provider has broken (" + why + "); try again");
+                        ? "the provider cannot be reached (" + reason + "); check that it runs, and its url"
+                        : "the connection to the provider has broken (" + reason + "); try again");
     }
 
-    private AiProviderFailure late() {
+    private AiProviderFailure timeoutFailure() {
         return new AiProviderFailure(
                 AiProviderFailure.Kind.TIMEOUT,
-                "the provider has not " + (events == 0 ? "started" : "continued") + " its answer within "
+                "the provider has not " + (eventCount == 0 ? "started" : "continued") + " its answer within "
                         + settings.timeout().toMillis() + " ms; try again, or raise logs.ai.timeout_millis");
     }
 
-    private static AiProviderFailure tooMuch(String what) {
-        return misconfigured("the provider has sent " + what + "; check its url");
+    private static AiProviderFailure sizeLimitFailure(String description) {
+        return misconfigured("the provider has sent " + description + "; check its url");
     }
 
     private static AiProviderFailure misconfigured(String message) {

@@ -19,48 +19,50 @@ import org.slf4j.LoggerFactory;
 final class AiProviderClient {
     private static final Logger LOG = LoggerFactory.getLogger(AiProviderClient.class);
 
-    /** A provider that asks for a longer wait is not tried again, so that the next one answers. */
+    /** A longer Retry-After causes a fallback to the next provider instead of a retry. */
     private static final long RETRY_AFTER_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private static final int OTHER_BREAKERS_MAX = 100;
 
-    final AiSettings.Provider declared;
+    final AiSettings.Provider providerSettings;
 
-    /** That of the declared model. */
-    private final AiCircuitBreaker main;
+    /** The breaker of the provider's configured model. */
+    private final AiCircuitBreaker defaultBreaker;
 
-    /** Those of other models, so that the choice of one project cannot stop the others. Guarded by this. */
-    private final LinkedHashMap<String, AiCircuitBreaker> others = new LinkedHashMap<>();
+    /**
+     * The breakers of other models, so that one project's model choice cannot block other projects. Guarded by this.
+     */
+    private final LinkedHashMap<String, AiCircuitBreaker> breakersByModel = new LinkedHashMap<>();
 
-    /** That of the latest call. Guarded by this. */
-    private AiCircuitBreaker latest;
+    /** The breaker used by the latest call. Guarded by this. */
+    private AiCircuitBreaker lastUsedBreaker;
 
     private final AiSettings settings;
     private final HttpAndMailTransport outboundTransport;
-    private final AiCounters all;
+    private final AiCounters aiCounters;
     private final AiCounters.Calls counters;
     private final Clock clock;
-    private final DailyTokenQuota daily;
+    private final DailyTokenQuota dailyQuota;
     private final Random jitter = new Random(System.nanoTime());
 
-    /** False once the provider has refused to report its tokens, and has then answered without that. */
+    /** Cleared once the provider has rejected the usage reporting option and succeeded without it. */
     private volatile boolean reportsUsage = true;
 
     AiProviderClient(
-            AiSettings.Provider declared,
+            AiSettings.Provider providerSettings,
             AiSettings settings,
             HttpAndMailTransport outboundTransport,
-            AiCounters all,
+            AiCounters aiCounters,
             Clock clock) {
-        this.declared = declared;
+        this.providerSettings = providerSettings;
         this.settings = settings;
         this.outboundTransport = outboundTransport;
-        this.all = all;
+        this.aiCounters = aiCounters;
         this.clock = clock;
-        daily = new DailyTokenQuota(declared.dailyTokensMax(), clock);
-        main = newBreaker(declared.name());
-        latest = main;
-        counters = all.of(declared.name());
+        dailyQuota = new DailyTokenQuota(providerSettings.dailyTokensMax(), clock);
+        defaultBreaker = newBreaker(providerSettings.name());
+        lastUsedBreaker = defaultBreaker;
+        counters = aiCounters.of(providerSettings.name());
         counters.breakerState = this::state;
     }
 
@@ -68,80 +70,87 @@ final class AiProviderClient {
         return new AiCircuitBreaker(name, settings.breakerFailures(), settings.breakerOpen(), clock);
     }
 
-    /** The model that was not used for the longest time loses its breaker first. */
+    /** Returns the model's breaker, evicting the least recently used one at the limit. */
     private synchronized AiCircuitBreaker breakerOf(String model) {
-        if (model.equals(declared.model())) {
-            latest = main;
+        if (model.equals(providerSettings.model())) {
+            lastUsedBreaker = defaultBreaker;
         } else {
-            latest = others.computeIfAbsent(model, _ -> newBreaker(declared.name() + ":" + model));
-            others.putLast(model, latest);
-            if (others.size() > OTHER_BREAKERS_MAX) {
-                others.pollFirstEntry();
+            lastUsedBreaker = breakersByModel.computeIfAbsent(model, _ -> newBreaker(providerSettings.name() + ":" + model));
+            breakersByModel.putLast(model, lastUsedBreaker);
+            if (breakersByModel.size() > OTHER_BREAKERS_MAX) {
+                breakersByModel.pollFirstEntry();
             }
         }
-        return latest;
+        return lastUsedBreaker;
     }
 
-    /** That of the declared model, and those of other models whose last call has failed. */
+    /** Returns the status of the default breaker, and of other breakers whose last call failed. */
     synchronized List<AiCircuitBreaker.Status> breakers() {
         return Stream.concat(
-                        Stream.of(main.status()),
-                        others.values().stream().map(AiCircuitBreaker::status).filter(each -> each.failures() > 0))
+                        Stream.of(defaultBreaker.status()),
+                        breakersByModel.values().stream().map(AiCircuitBreaker::status).filter(breakerStatus -> breakerStatus.failures() > 0))
                 .toList();
     }
 
-    /** Open if any breaker is. A model that no project uses any more stays half open, so only the latest counts for that. */
+    /**
+     * Returns open if any breaker is open, otherwise the latest breaker's state. An unused model's breaker would stay
+     * half-open forever.
+     */
     private String state() {
-        return breakers().stream().anyMatch(each -> each.retryInMs() > 0)
+        return breakers().stream().anyMatch(breakerStatus -> breakerStatus.retryInMs() > 0)
                 ? "open"
-                : latest.status().state();
+                : lastUsedBreaker.status().state();
     }
 
     synchronized void resetBreakers() {
-        main.reset();
-        others.clear();
-        latest = main;
+        defaultBreaker.reset();
+        breakersByModel.clear();
+        lastUsedBreaker = defaultBreaker;
     }
 
-    /** @throws AiProviderFailure of the last attempt */
-    AiGateway.Answer generate(String model, AiRequest question) throws IOException, InterruptedException {
+    /**
+     * Calls the model, retrying with exponential backoff and jitter.
+     *
+     * @throws AiProviderFailure the failure of the last attempt
+     */
+    AiGateway.Answer generate(String model, AiRequest aiRequest) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + settings.timeout().toNanos();
         AiCircuitBreaker breaker = breakerOf(model);
-        boolean asksUsage = reportsUsage;
+        boolean requestsUsage = reportsUsage;
         for (int attempt = 1; ; attempt++) {
             try {
-                AiGateway.Answer answer = attempt(breaker, model, question, deadline, asksUsage);
-                if (!asksUsage) {
+                AiGateway.Answer answer = attempt(breaker, model, aiRequest, deadline, requestsUsage);
+                if (!requestsUsage) {
                     reportsUsage = false;
                 }
                 return answer;
             } catch (AiProviderFailure e) {
-                if (asksUsage && e.refusesUsage() && !question.hasDelivered()) {
-                    asksUsage = false;
+                if (requestsUsage && e.isUsageOptionRejected() && !aiRequest.hasDelivered()) {
+                    requestsUsage = false;
                     continue;
                 }
                 long backoff = settings.retryDelay().toNanos() << (attempt - 1);
-                long asked = e.retryAfter.toNanos();
-                long resume = System.nanoTime() + asked + jitter.nextLong(backoff / 2, backoff + 1);
-                if (!e.kind.mayPass
-                        || question.hasDelivered()
+                long retryAfterNanos = e.retryAfter.toNanos();
+                long retryAtNanos = System.nanoTime() + retryAfterNanos + jitter.nextLong(backoff / 2, backoff + 1);
+                if (!e.kind.isRetryable
+                        || aiRequest.hasDelivered()
                         || attempt >= settings.attempts()
                         || breaker.isOpen()
-                        || asked > RETRY_AFTER_NANOS_MAX
-                        || resume - deadline >= 0) {
+                        || retryAfterNanos > RETRY_AFTER_NANOS_MAX
+                        || retryAtNanos - deadline >= 0) {
                     throw e;
                 }
-                var _ = question.await(new CompletableFuture<>(), resume);
+                var _ = aiRequest.await(new CompletableFuture<>(), retryAtNanos);
             }
         }
     }
 
     private AiGateway.Answer attempt(
-            AiCircuitBreaker breaker, String model, AiRequest question, long deadline, boolean asksUsage)
+            AiCircuitBreaker breaker, String model, AiRequest aiRequest, long deadline, boolean requestsUsage)
             throws IOException, InterruptedException {
-        long call;
+        long permit;
         try {
-            call = breaker.acquirePermit();
+            permit = breaker.acquirePermit();
         } catch (AiProviderFailure e) {
             counters.count("breaker_open");
             throw e;
@@ -149,38 +158,41 @@ final class AiProviderClient {
         long start = System.nanoTime();
         String status = "cancelled";
         try {
-            AiGateway.Answer answer = withinDailyTokens(model, question, deadline, asksUsage);
-            breaker.succeeded(call);
+            AiGateway.Answer answer = generateWithinQuota(model, aiRequest, deadline, requestsUsage);
+            breaker.recordSuccess(permit);
             status = "ok";
             return answer;
         } catch (AiProviderFailure e) {
             status = e.kind.name().toLowerCase(Locale.ROOT);
             boolean isFault =
                     e.kind != AiProviderFailure.Kind.REFUSED && e.kind != AiProviderFailure.Kind.DAILY_LIMIT;
-            if (isFault && breaker.failed(call, String.valueOf(e.getMessage()))) {
-                // Without the provider's words, which can quote a prompt.
-                LOG.warn("the circuit breaker of the AI provider {} has opened: {}", declared.name(), status);
+            if (isFault && breaker.recordFailure(permit, String.valueOf(e.getMessage()))) {
+                // Do not log the provider's message, which can quote the prompt.
+                LOG.warn("the circuit breaker of the AI provider {} has opened: {}", providerSettings.name(), status);
             }
             throw e;
         } finally {
-            breaker.releasePermit(call);
+            breaker.releasePermit(permit);
             counters.count(status);
-            all.durations.accept(declared.name(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+            aiCounters.durations.accept(providerSettings.name(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
         }
     }
 
-    /** A call that breaks or is cancelled keeps its share, because the provider reports its tokens only at the end. */
-    private AiGateway.Answer withinDailyTokens(String model, AiRequest question, long deadline, boolean asksUsage)
+    /**
+     * Calls the model under the daily quota. An interrupted call keeps its reservation, because usage is reported only
+     * at the end.
+     */
+    private AiGateway.Answer generateWithinQuota(String model, AiRequest aiRequest, long deadline, boolean requestsUsage)
             throws IOException, InterruptedException {
-        AiHttpExchange exchange = new AiHttpExchange(declared, settings, outboundTransport, clock, question, deadline);
-        DailyTokenQuota.Reservation share = daily.reserve(question);
+        AiHttpExchange exchange = new AiHttpExchange(providerSettings, settings, outboundTransport, clock, aiRequest, deadline);
+        DailyTokenQuota.Reservation reservation = dailyQuota.reserve(aiRequest);
         try {
-            AiGateway.Answer answer = ChatModelCall.generate(declared, model, question, exchange, counters, asksUsage);
-            daily.answered(share, answer);
+            AiGateway.Answer answer = ChatModelCall.generate(providerSettings, model, aiRequest, exchange, counters, requestsUsage);
+            dailyQuota.settle(reservation, answer);
             return answer;
         } finally {
             if (!exchange.mayBeBilled()) {
-                daily.refund(share);
+                dailyQuota.refund(reservation);
             }
         }
     }

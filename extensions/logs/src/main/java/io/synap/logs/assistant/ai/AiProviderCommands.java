@@ -18,15 +18,15 @@ import java.util.Optional;
 record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
     private record Shown(String project, List<String> providers, boolean isDefault, List<Offered> available) {}
 
-    /** Without the address and the key. */
+    /** The public view of a provider, without its URL and API key. */
     private record Offered(String provider, String type, String model) {}
 
     private static final int TEST_TOKENS = 1024;
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(AiProviderDescriptors.GET_AI, request -> shown(request.project()));
-        handlers.add(AiProviderDescriptors.SET_AI, request -> choose(request, Optional.of(order(request))));
-        handlers.add(AiProviderDescriptors.RESET_AI, request -> choose(request, Optional.empty()));
+        handlers.add(AiProviderDescriptors.GET_AI, request -> replyWithProviders(request.project()));
+        handlers.add(AiProviderDescriptors.SET_AI, request -> setProviders(request, Optional.of(parseFallbackOrder(request))));
+        handlers.add(AiProviderDescriptors.RESET_AI, request -> setProviders(request, Optional.empty()));
         handlers.add(AiProviderDescriptors.TEST_AI, this::test);
         handlers.add(AiProviderDescriptors.LIST_BREAKERS, _ -> breakers());
         handlers.add(AiProviderDescriptors.RESET_BREAKERS, this::resetBreakers);
@@ -35,28 +35,28 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
                 _ -> ExtensionReply.of(Map.of("cleared", ai.cache().clear())));
     }
 
-    private static List<String> order(ExtensionRequest request) {
-        JsonNode given = request.json(PROVIDERS);
-        if ((request.has(PROVIDERS) && !given.isArray()) || !given.valueStream().allMatch(JsonNode::isTextual)) {
+    private static List<String> parseFallbackOrder(ExtensionRequest request) {
+        JsonNode providersJson = request.json(PROVIDERS);
+        if ((request.has(PROVIDERS) && !providersJson.isArray()) || !providersJson.valueStream().allMatch(JsonNode::isTextual)) {
             throw ExtensionRequest.invalid("providers must be a list of names, each with an optional :MODEL");
         }
-        return given.valueStream().map(JsonNode::textValue).toList();
+        return providersJson.valueStream().map(JsonNode::textValue).toList();
     }
 
-    private ExtensionReply choose(ExtensionRequest request, Optional<List<String>> order) {
+    private ExtensionReply setProviders(ExtensionRequest request, Optional<List<String>> order) {
         providerRegistry.set(request.project(), order);
-        String chosen = String.join(",", providerRegistry.of(request.project()));
+        String chosen = String.join(",", providerRegistry.fallbackOrder(request.project()));
         request.caller().audit("ai.chosen", Map.of("project", request.project(), "providers", chosen));
-        return shown(request.project());
+        return replyWithProviders(request.project());
     }
 
-    private ExtensionReply shown(String project) {
+    private ExtensionReply replyWithProviders(String project) {
         List<Offered> available = providerRegistry.all().stream()
-                .map(each -> each.declared)
-                .map(each -> new Offered(each.name(), each.type().name().toLowerCase(Locale.ROOT), each.model()))
+                .map(provider -> provider.providerSettings)
+                .map(provider -> new Offered(provider.name(), provider.type().name().toLowerCase(Locale.ROOT), provider.model()))
                 .toList();
         return ExtensionReply.of(
-                new Shown(project, providerRegistry.of(project), providerRegistry.own(project).isEmpty(), available));
+                new Shown(project, providerRegistry.fallbackOrder(project), providerRegistry.projectOverride(project).isEmpty(), available));
     }
 
     private ExtensionReply test(ExtensionRequest request) throws IOException {
@@ -68,20 +68,20 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
     private ExtensionReply breakers() {
         return ExtensionReply.of(Map.of(
                 "breakers",
-                providerRegistry.all().stream().flatMap(each -> each.breakers().stream()).toList()));
+                providerRegistry.all().stream().flatMap(provider -> provider.breakers().stream()).toList()));
     }
 
     private ExtensionReply resetBreakers(ExtensionRequest request) {
-        List<AiProviderClient> named = providerRegistry.all().stream()
-                .filter(each -> request.text(PROVIDER, each.declared.name())
+        List<AiProviderClient> matchingProviders = providerRegistry.all().stream()
+                .filter(provider -> request.text(PROVIDER, provider.providerSettings.name())
                         .split(":", 2)[0]
-                        .equals(each.declared.name()))
+                        .equals(provider.providerSettings.name()))
                 .toList();
-        if (named.isEmpty() && request.has(PROVIDER)) {
+        if (matchingProviders.isEmpty() && request.has(PROVIDER)) {
             throw ExtensionRequest.invalid(
                     "the server has no provider with this name; leave it out to reset all breakers");
         }
-        named.forEach(AiProviderClient::resetBreakers);
+        matchingProviders.forEach(AiProviderClient::resetBreakers);
         return breakers();
     }
 }

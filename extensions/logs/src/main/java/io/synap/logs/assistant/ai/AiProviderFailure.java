@@ -8,11 +8,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Why a provider call failed, and what the user can do. */
+/** A failed provider call. The message states the cause and the remedy. */
 final class AiProviderFailure extends RuntimeException {
-    /** Its name in lower case is the status in the metrics. */
+    /** The failure type. Its lower-case name is the status label in the metrics. */
     enum Kind {
-        /** Only this request is wrong, so it does not count for the circuit breaker. */
+        /** The provider rejected this particular request. Does not count toward the circuit breaker. */
         REFUSED(false),
         /** The key or the address is wrong, for every project. */
         MISCONFIGURED(false),
@@ -24,16 +24,16 @@ final class AiProviderFailure extends RuntimeException {
         BREAKER_OPEN(true);
 
         /** Whether the same request can succeed later. */
-        final boolean mayPass;
+        final boolean isRetryable;
 
-        Kind(boolean mayPass) {
-            this.mayPass = mayPass;
+        Kind(boolean isRetryable) {
+            this.isRetryable = isRetryable;
         }
     }
 
     private static final Pattern USAGE_OPTION = Pattern.compile("stream_options|include_usage");
 
-    /** The errors in a stream have no status. OpenAI and Anthropic name them. */
+    /** Maps OpenAI and Anthropic error types to HTTP statuses, which in-stream errors lack. */
     private static final Map<String, Integer> STATUS_BY_TYPE = Map.of(
             "invalid_request_error", 400,
             "authentication_error", 401,
@@ -44,7 +44,7 @@ final class AiProviderFailure extends RuntimeException {
 
     final Kind kind;
 
-    /** The wait that the provider asks for. */
+    /** The retry delay requested by the provider. */
     final Duration retryAfter;
 
     AiProviderFailure(Kind kind, String message) {
@@ -57,8 +57,8 @@ final class AiProviderFailure extends RuntimeException {
         this.retryAfter = retryAfter;
     }
 
-    /** Some servers with OpenAI's protocol refuse the option that asks for the count of tokens. */
-    boolean refusesUsage() {
+    /** Whether the provider rejected the usage reporting option, as some OpenAI-compatible servers do. */
+    boolean isUsageOptionRejected() {
         return kind == Kind.REFUSED
                 && USAGE_OPTION.matcher(String.valueOf(getMessage())).find();
     }
@@ -71,48 +71,49 @@ final class AiProviderFailure extends RuntimeException {
     }
 
     /**
-     * @param error the member {@code error} of the answer
-     * @param said its message, without the key
+     * @param error the {@code error} member of the response
+     * @param providerMessage the error message with the API key redacted
      */
-    static AiProviderFailure of(int status, JsonNode error, String said, Duration retryAfter) {
-        String all = error.toString().toLowerCase(Locale.ROOT);
-        String answer = " (" + status + (said.isBlank() ? "" : ": " + said) + "); ";
-        // Gemini answers a wrong key with 400. Such messages quote a part of the key.
-        if (status == 401 || all.contains("api_key_invalid")) {
+    static AiProviderFailure of(int status, JsonNode error, String providerMessage, Duration retryAfter) {
+        String errorText = error.toString().toLowerCase(Locale.ROOT);
+        String statusDetail = " (" + status + (providerMessage.isBlank() ? "" : ": " + providerMessage) + "); ";
+        // Gemini returns 400 for an invalid key. The provider's message is omitted, because it can quote part of the
+        // key.
+        if (status == 401 || errorText.contains("api_key_invalid")) {
             return new AiProviderFailure(
                     Kind.MISCONFIGURED,
                     "the provider does not accept the key (" + status + "); correct it in the server's settings");
         }
-        if (status == 402 || all.contains("insufficient_quota") || all.contains("credit balance is too low")) {
+        if (status == 402 || errorText.contains("insufficient_quota") || errorText.contains("credit balance is too low")) {
             return new AiProviderFailure(
-                    Kind.QUOTA, "the quota is used up" + answer + "add credit, or choose another provider");
+                    Kind.QUOTA, "the quota is used up" + statusDetail + "add credit, or choose another provider");
         }
-        if (status == 404 || all.contains("model_not_found") || all.contains("not a valid model")) {
+        if (status == 404 || errorText.contains("model_not_found") || errorText.contains("not a valid model")) {
             return new AiProviderFailure(
                     Kind.REFUSED,
-                    said.isBlank()
-                            ? "the provider does not know the path" + answer + "check its url, which often ends in /v1"
-                            : "the provider does not know the model" + answer + "choose another");
+                    providerMessage.isBlank()
+                            ? "the provider does not know the path" + statusDetail + "check its url, which often ends in /v1"
+                            : "the provider does not know the model" + statusDetail + "choose another");
         }
         if (status == 429) {
             String when = retryAfter.isZero() ? "later" : "in " + retryAfter.toSeconds() + " s";
             return new AiProviderFailure(
-                    Kind.RATE_LIMITED, "a rate limit or quota is reached" + answer + "try again " + when, retryAfter);
+                    Kind.RATE_LIMITED, "a rate limit or quota is reached" + statusDetail + "try again " + when, retryAfter);
         }
         if (status >= 500 || status == 408) {
             return new AiProviderFailure(
-                    Kind.FAILED, "the provider has failed" + answer + "try again later", retryAfter);
+                    Kind.FAILED, "the provider has failed" + statusDetail + "try again later", retryAfter);
         }
         return status >= 400
                 ? new AiProviderFailure(
                         Kind.REFUSED,
-                        "the provider refuses the request" + answer + "ask for less, or choose another model")
+                        "the provider refuses the request" + statusDetail + "ask for less, or choose another model")
                 : new AiProviderFailure(
                         Kind.MISCONFIGURED,
                         "the provider has answered " + status + ", and redirects are not followed; correct its url");
     }
 
-    /** From the header, which has seconds or a date, or from the details of Gemini's error. It is rounded up. */
+    /** Reads the retry delay from the Retry-After header or from Gemini's error details, rounded up. */
     static Duration retryAfter(String header, JsonNode error, Instant now) {
         return RetryAfterHeader.parse(
                 header.isEmpty() ? error.findPath("retryDelay").asText() : header, now);

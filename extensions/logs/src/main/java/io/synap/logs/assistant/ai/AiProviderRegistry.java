@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The providers of the server, and the choices of projects among them: {@code NAME} or {@code NAME:MODEL}. Thread-safe. */
+/**
+ * Holds the server's AI providers and each project's selection, written as {@code NAME} or {@code NAME:MODEL}.
+ * Thread-safe.
+ */
 final class AiProviderRegistry {
     record Chosen(List<String> providers) {}
 
@@ -27,10 +30,10 @@ final class AiProviderRegistry {
     AiProviderRegistry(LogProjectStore store, HttpAndMailTransport outboundTransport) {
         metadata = store.metadata();
         settings = store.settings().ai();
-        for (AiSettings.Provider each : settings.providers()) {
+        for (AiSettings.Provider provider : settings.providers()) {
             providers.put(
-                    each.name(),
-                    new AiProviderClient(each, settings, outboundTransport, store.counters().ai, store.clock()));
+                    provider.name(),
+                    new AiProviderClient(provider, settings, outboundTransport, store.counters().ai, store.clock()));
         }
     }
 
@@ -38,51 +41,55 @@ final class AiProviderRegistry {
         return providers.values();
     }
 
-    /** In the order in which they are asked. */
-    List<String> of(String project) {
-        return of(metadata.project(project));
+    /** Returns the project's providers in fallback order. */
+    List<String> fallbackOrder(String project) {
+        return fallbackOrder(metadata.project(project));
     }
 
-    List<String> of(LogProjectDefinition project) {
-        return own(project).orElse(settings.defaults());
+    List<String> fallbackOrder(LogProjectDefinition project) {
+        return projectOverride(project).orElse(settings.defaults());
     }
 
-    /** @throws SynapException PROJECT_NOT_FOUND */
-    Optional<List<String>> own(String project) {
-        return own(metadata.project(project));
+    /**
+     * Returns the project's explicit selection, or empty if it uses the default.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    Optional<List<String>> projectOverride(String project) {
+        return projectOverride(metadata.project(project));
     }
 
-    private Optional<List<String>> own(LogProjectDefinition project) {
+    private Optional<List<String>> projectOverride(LogProjectDefinition project) {
         return metadata.find(KIND, project.id(), "").map(Chosen::providers);
     }
 
     /** @param order empty to use the default of the server */
     void set(String project, Optional<List<String>> order) {
-        order.flatMap(given -> AiSettings.validateChoices(given, settings.providers())).ifPresent(problem -> {
+        order.flatMap(choices -> AiSettings.validateChoices(choices, settings.providers())).ifPresent(problem -> {
             throw ExtensionRequest.invalid(problem);
         });
         metadata.addToProject(
                 project,
                 () -> order.ifPresentOrElse(
-                        given -> metadata.put(KIND, project, "", new Chosen(given)),
+                        choices -> metadata.put(KIND, project, "", new Chosen(choices)),
                         () -> metadata.remove(KIND, project, "")));
     }
 
-    /** @throws AiProviderFailure if the settings have changed since the project has chosen it */
+    /** @throws AiProviderFailure if the choice is no longer valid under the current settings */
     AiProviderClient provider(String choice) {
         Optional<String> problem = AiSettings.validateChoices(List.of(choice), settings.providers());
-        AiProviderClient found = providers.get(choice.split(":", 2)[0]);
-        if (found == null || problem.isPresent()) {
+        AiProviderClient client = providers.get(choice.split(":", 2)[0]);
+        if (client == null || problem.isPresent()) {
             throw new AiProviderFailure(AiProviderFailure.Kind.MISCONFIGURED, problem.orElseThrow());
         }
-        return found;
+        return client;
     }
 
     String model(String choice) {
-        return provider(choice).declared.modelOf(choice);
+        return provider(choice).providerSettings.modelOf(choice);
     }
 
-    SynapException none(String project) {
+    SynapException notConfiguredError(String project) {
         return new SynapException(
                 ErrorCode.AI_NOT_CONFIGURED,
                 providers.isEmpty()

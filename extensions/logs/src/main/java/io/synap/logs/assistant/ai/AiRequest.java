@@ -18,32 +18,32 @@ final class AiRequest {
     final String system;
     final List<AiGateway.Message> messages;
     final AiGateway.Options options;
-    private final AiGateway.@Nullable ChunkSink pieces;
+    private final AiGateway.@Nullable ChunkSink chunkSink;
     private boolean hasDelivered;
 
     AiRequest(
             String system,
             List<AiGateway.Message> messages,
             AiGateway.Options options,
-            AiGateway.@Nullable ChunkSink pieces) {
+            AiGateway.@Nullable ChunkSink chunkSink) {
         if (options.answerTokensMax() < 1 || options.answerTokensMax() > AiGateway.ANSWER_TOKENS_MAX) {
             throw ExtensionRequest.invalid("an answer can have from 1 to " + AiGateway.ANSWER_TOKENS_MAX + " tokens");
         }
         if (messages.isEmpty()
                 || !messages.getLast().fromUser()
-                || messages.stream().anyMatch(each -> each.text().isBlank())) {
+                || messages.stream().anyMatch(message -> message.text().isBlank())) {
             throw ExtensionRequest.invalid("no message may be blank, and the last one must be the user's");
         }
         this.system = system;
         this.messages = messages;
         this.options = options;
-        this.pieces = pieces;
+        this.chunkSink = chunkSink;
     }
 
     void deliver(String text) throws IOException {
-        if (pieces != null) {
+        if (chunkSink != null) {
             hasDelivered = true;
-            pieces.accept(text);
+            chunkSink.accept(text);
         }
     }
 
@@ -52,20 +52,20 @@ final class AiRequest {
     }
 
     /**
-     * Waits until the result is done in any way; false if the deadline comes first.
+     * Waits until the future completes normally or exceptionally. Returns false at the deadline.
      *
-     * @throws IOException if the caller is gone
+     * @throws IOException if the caller has disconnected
      */
     boolean await(CompletableFuture<?> result, long deadlineNanos) throws IOException, InterruptedException {
         while (!options.isGone().getAsBoolean()) {
-            long left = deadlineNanos - System.nanoTime();
-            if (result.isDone() || left <= 0) {
+            long remainingNanos = deadlineNanos - System.nanoTime();
+            if (result.isDone() || remainingNanos <= 0) {
                 return result.isDone();
             }
             try {
-                result.get(Math.min(left, POLL_NANOS), TimeUnit.NANOSECONDS);
+                result.get(Math.min(remainingNanos, POLL_NANOS), TimeUnit.NANOSECONDS);
             } catch (TimeoutException | ExecutionException _) {
-                // The next round sees it.
+                // The next iteration handles both cases.
             }
         }
         throw new IOException("the client has left");

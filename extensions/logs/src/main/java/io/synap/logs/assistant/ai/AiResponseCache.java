@@ -18,27 +18,27 @@ import java.util.concurrent.TimeUnit;
 
 /** Caches complete responses by project and prompt. Concurrent equal requests share one call. Thread-safe. */
 final class AiResponseCache {
-    /** The heap of an entry beside its text. */
+    /** The heap overhead of an entry, excluding its text. */
     private static final int ENTRY_BYTES = 512;
 
     interface Source {
-        AiGateway.Answer ask() throws IOException, InterruptedException;
+        AiGateway.Answer load() throws IOException, InterruptedException;
     }
 
     private final Cache<String, AiGateway.Answer> answers;
     private final AiCounters counters;
 
-    /** One for each thread that asks a provider. The result is empty if its caller has left. */
-    private final Map<String, CompletableFuture<Optional<AiGateway.Answer>>> running = new ConcurrentHashMap<>();
+    /** The in-flight provider calls by cache key. A result is empty if its caller disconnected. */
+    private final Map<String, CompletableFuture<Optional<AiGateway.Answer>>> inFlight = new ConcurrentHashMap<>();
 
     AiResponseCache(AiSettings settings, AiCounters counters, Clock clock) {
         this.counters = counters;
-        // Caffeine has one bound. With this least weight it bounds the number of entries too.
-        long least = settings.cacheBytesMax() / Math.max(1, settings.cacheEntriesMax());
+        // Caffeine supports only one bound, so a minimum weight enforces the entry limit too.
+        long entryWeightMin = settings.cacheBytesMax() / Math.max(1, settings.cacheEntriesMax());
         answers = Caffeine.newBuilder()
-                .maximumWeight(least * settings.cacheEntriesMax())
+                .maximumWeight(entryWeightMin * settings.cacheEntriesMax())
                 .weigher((String _, AiGateway.Answer answer) ->
-                        (int) Math.max(least, ENTRY_BYTES + 2L * answer.text().length()))
+                        (int) Math.max(entryWeightMin, ENTRY_BYTES + 2L * answer.text().length()))
                 .expireAfterWrite(settings.cacheAge())
                 .ticker(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis()))
                 .executor(Runnable::run)
@@ -46,60 +46,63 @@ final class AiResponseCache {
         counters.cacheEntries = this::size;
     }
 
-    /** Delivers an answer that another call has got as one piece. */
-    AiGateway.Answer get(LogProjectDefinition project, List<String> order, AiRequest question, Source source)
+    /**
+     * Returns the answer from the cache, an in-flight call or the source. A shared answer is delivered as a single
+     * chunk.
+     */
+    AiGateway.Answer get(LogProjectDefinition project, List<String> fallbackOrder, AiRequest aiRequest, Source source)
             throws IOException, InterruptedException {
-        int tokens = question.options.answerTokensMax();
+        int tokens = aiRequest.options.answerTokensMax();
         String key = SnakeCaseJson.digest(
-                project.id(), project.createdMillis(), order, question.system, question.messages, tokens);
-        if (question.options.fresh()) {
-            return keep(key, source);
+                project.id(), project.createdMillis(), fallbackOrder, aiRequest.system, aiRequest.messages, tokens);
+        if (aiRequest.options.fresh()) {
+            return loadAndCache(key, source);
         }
-        Optional<AiGateway.Answer> known = Optional.ofNullable(answers.getIfPresent(key));
-        while (known.isEmpty()) {
-            CompletableFuture<Optional<AiGateway.Answer>> own = new CompletableFuture<>();
-            CompletableFuture<Optional<AiGateway.Answer>> other = running.putIfAbsent(key, own);
-            if (other != null) {
-                known = resultOf(other, question);
+        Optional<AiGateway.Answer> cached = Optional.ofNullable(answers.getIfPresent(key));
+        while (cached.isEmpty()) {
+            CompletableFuture<Optional<AiGateway.Answer>> ownCall = new CompletableFuture<>();
+            CompletableFuture<Optional<AiGateway.Answer>> concurrentCall = inFlight.putIfAbsent(key, ownCall);
+            if (concurrentCall != null) {
+                cached = awaitResult(concurrentCall, aiRequest);
                 continue;
             }
             try {
-                // Another call can have ended since the first look.
-                known = Optional.ofNullable(answers.getIfPresent(key));
-                if (known.isEmpty()) {
-                    AiGateway.Answer answer = keep(key, source);
-                    own.complete(Optional.of(answer));
+                // Check again, because another call may have completed since the first lookup.
+                cached = Optional.ofNullable(answers.getIfPresent(key));
+                if (cached.isEmpty()) {
+                    AiGateway.Answer answer = loadAndCache(key, source);
+                    ownCall.complete(Optional.of(answer));
                     return answer;
                 }
             } catch (SynapException e) {
-                if (!question.hasDelivered()) {
-                    own.completeExceptionally(e);
+                if (!aiRequest.hasDelivered()) {
+                    ownCall.completeExceptionally(e);
                 }
                 throw e;
             } finally {
-                running.remove(key);
-                own.complete(known);
+                inFlight.remove(key);
+                ownCall.complete(cached);
             }
         }
         counters.cacheHits.increment();
-        question.deliver(known.get().text());
-        return known.get().again();
+        aiRequest.deliver(cached.get().text());
+        return cached.get().asCached();
     }
 
-    /** The timeouts of the other call end the wait. */
-    private static Optional<AiGateway.Answer> resultOf(
-            CompletableFuture<Optional<AiGateway.Answer>> other, AiRequest question)
+    /** Waits for another thread's call, which is bounded by that call's timeouts. */
+    private static Optional<AiGateway.Answer> awaitResult(
+            CompletableFuture<Optional<AiGateway.Answer>> concurrentCall, AiRequest aiRequest)
             throws IOException, InterruptedException {
-        var _ = question.await(other, System.nanoTime() + Long.MAX_VALUE);
-        if (other.isCompletedExceptionally()) {
-            throw (SynapException) other.exceptionNow();
+        var _ = aiRequest.await(concurrentCall, System.nanoTime() + Long.MAX_VALUE);
+        if (concurrentCall.isCompletedExceptionally()) {
+            throw (SynapException) concurrentCall.exceptionNow();
         }
-        return other.resultNow();
+        return concurrentCall.resultNow();
     }
 
-    private AiGateway.Answer keep(String key, Source source) throws IOException, InterruptedException {
+    private AiGateway.Answer loadAndCache(String key, Source source) throws IOException, InterruptedException {
         counters.cacheMisses.increment();
-        AiGateway.Answer answer = source.ask();
+        AiGateway.Answer answer = source.load();
         if (!answer.truncated()) {
             answers.put(key, answer);
         }
@@ -111,7 +114,7 @@ final class AiResponseCache {
         return answers.estimatedSize();
     }
 
-    /** Returns how many answers it had. */
+    /** Clears the cache and returns the number of removed entries. */
     long clear() {
         long before = size();
         answers.invalidateAll();

@@ -38,14 +38,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a model. LangChain4j writes the request and decodes the events, and an {@link AiHttpExchange} carries them. No exception
- * is thrown into the library, which would log it and go on. Confined to the calling thread.
+ * One streaming model call. LangChain4j encodes the request and decodes the events, and an {@link AiHttpExchange} is
+ * the transport. Callbacks never throw, because the library would log the exception and continue. Confined to the
+ * calling thread.
  */
 final class ChatModelCall implements StreamingChatResponseHandler {
     /** The last event in OpenAI's protocol. */
     static final String DONE = "[DONE]";
 
-    /** Four times what the most tokens usually are. */
+    /** About four times the typical length of an answer at the token limit. */
     static final int TEXT_CHARS_MAX = 16 * AiGateway.ANSWER_TOKENS_MAX;
 
     private static final String REASONING = "<think>";
@@ -54,16 +55,16 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     private final StringBuilder text = new StringBuilder();
     private @Nullable ChatResponse response;
 
-    /** Where the answer starts in the text, after the reasoning; -1 while that is not known. */
-    private int start = -1;
+    /** The index at which the answer starts, after any reasoning block; -1 while unknown. */
+    private int answerStart = -1;
 
-    /** The end of the reasoning is not before this place in the text. */
-    private int searched;
+    /** The index from which to resume searching for the closing reasoning tag. */
+    private int reasoningSearchFrom;
 
     private boolean isUnreadable;
     private boolean isDone;
 
-    /** A client that sends nothing: it takes the library's request, and the listener for the answer. */
+    /** A stub HTTP client that captures the library's request and event listener instead of sending. */
     private static final class Prepared implements HttpClient, HttpClientBuilder {
         @Nullable
         HttpRequest request;
@@ -110,19 +111,19 @@ final class ChatModelCall implements StreamingChatResponseHandler {
 
     private ChatModelCall() {}
 
-    /** @throws AiProviderFailure unless the provider has ended an answer with text */
+    /** @throws AiProviderFailure if the response is incomplete or has no text */
     static AiGateway.Answer generate(
             AiSettings.Provider provider,
             String model,
-            AiRequest question,
+            AiRequest aiRequest,
             AiHttpExchange exchange,
             AiCounters.Calls counters,
-            boolean asksUsage)
+            boolean requestsUsage)
             throws IOException, InterruptedException {
         ChatModelCall chat = new ChatModelCall();
         Prepared prepared = new Prepared();
-        model(provider, model, exchange.key, question.options.answerTokensMax(), prepared)
-                .chat(messages(question), chat);
+        model(provider, model, exchange.key, aiRequest.options.answerTokensMax(), prepared)
+                .chat(messages(aiRequest), chat);
         HttpRequest request = Objects.requireNonNull(prepared.request);
         ServerSentEventListener listener = Objects.requireNonNull(prepared.listener);
         Map<String, String> headers = new HashMap<>();
@@ -130,17 +131,17 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         // Without this header a server or a proxy may compress the events.
         headers.put("Accept-Encoding", "identity");
         byte[] body = request.body().getBytes(StandardCharsets.UTF_8);
-        if (!asksUsage) {
+        if (!requestsUsage) {
             body = SnakeCaseJson.write(
                     SnakeCaseJson.read(body, ObjectNode.class).without("stream_options"));
         }
         exchange.post(URI.create(request.url()), headers, body, (name, data, json) -> {
-            int before = chat.text.length();
+            int previousLength = chat.text.length();
             chat.isDone |= data.equals(DONE);
-            chat.decode(() -> listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, usual(data, json))));
-            String piece = chat.answerAfter(before);
-            if (!piece.isEmpty()) {
-                question.deliver(piece);
+            chat.decode(() -> listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, normalizeEvent(data, json))));
+            String chunk = chat.answerDeltaSince(previousLength);
+            if (!chunk.isEmpty()) {
+                aiRequest.deliver(chunk);
             }
             return chat.isDone || chat.response != null;
         });
@@ -148,8 +149,11 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         return chat.answer(provider, model, counters);
     }
 
-    /** The library reads neither content in parts, as Mistral sends it, nor an empty reason in the middle of an answer. */
-    private static String usual(String event, JsonNode json) {
+    /**
+     * Normalizes events that LangChain4j cannot read: Mistral's content arrays, and an empty {@code finish_reason} in
+     * mid-stream.
+     */
+    private static String normalizeEvent(String event, JsonNode json) {
         if (!(json.at("/choices/0") instanceof ObjectNode choice)) {
             return event;
         }
@@ -167,25 +171,27 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         return json.toString();
     }
 
-    /** The answer's delta since this text length. Many open models write their reasoning before it, between tags. */
-    private String answerAfter(int before) {
-        if (start >= 0) {
-            return text.substring(before);
+    /**
+     * Returns the answer text added since this length, skipping the leading reasoning block that many open models emit.
+     */
+    private String answerDeltaSince(int previousLength) {
+        if (answerStart >= 0) {
+            return text.substring(previousLength);
         }
-        int first = afterBlanks(0);
+        int first = skipWhitespace(0);
         String head = text.substring(first, Math.min(text.length(), first + REASONING.length()));
         if (!REASONING.startsWith(head)) {
-            start = 0;
+            answerStart = 0;
         } else {
-            int end = text.indexOf(REASONING_END, searched);
-            searched = end < 0 ? Math.max(0, text.length() - REASONING_END.length()) : end;
-            int next = end < 0 ? text.length() : afterBlanks(end + REASONING_END.length());
-            start = next < text.length() ? next : -1;
+            int end = text.indexOf(REASONING_END, reasoningSearchFrom);
+            reasoningSearchFrom = end < 0 ? Math.max(0, text.length() - REASONING_END.length()) : end;
+            int next = end < 0 ? text.length() : skipWhitespace(end + REASONING_END.length());
+            answerStart = next < text.length() ? next : -1;
         }
-        return start < 0 ? "" : text.substring(start);
+        return answerStart < 0 ? "" : text.substring(answerStart);
     }
 
-    private int afterBlanks(int from) {
+    private int skipWhitespace(int from) {
         int at = from;
         while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
             at++;
@@ -220,22 +226,22 @@ final class ChatModelCall implements StreamingChatResponseHandler {
                         .baseUrl(url)
                         .apiKey(key.isEmpty() ? null : key)
                         .modelName(model);
-                // OpenAI's reasoning models refuse max_tokens, and Ollama knows only that.
+                // OpenAI's reasoning models reject max_tokens, while Ollama supports nothing else.
                 boolean isOpenAi = provider.type() == AiSettings.Type.OPENAI;
                 yield (isOpenAi ? chat.maxCompletionTokens(tokensMax) : chat.maxTokens(tokensMax)).build();
             }
         };
     }
 
-    private static List<ChatMessage> messages(AiRequest question) {
-        List<ChatMessage> all = new ArrayList<>();
-        if (!question.system.isBlank()) {
-            all.add(SystemMessage.from(question.system));
+    private static List<ChatMessage> messages(AiRequest aiRequest) {
+        List<ChatMessage> chatMessages = new ArrayList<>();
+        if (!aiRequest.system.isBlank()) {
+            chatMessages.add(SystemMessage.from(aiRequest.system));
         }
-        for (AiGateway.Message each : question.messages) {
-            all.add(each.fromUser() ? UserMessage.from(each.text()) : AiMessage.from(each.text()));
+        for (AiGateway.Message message : aiRequest.messages) {
+            chatMessages.add(message.fromUser() ? UserMessage.from(message.text()) : AiMessage.from(message.text()));
         }
-        return all;
+        return chatMessages;
     }
 
     /** The library's exceptions quote the provider's bytes, so they are not propagated. */
@@ -257,7 +263,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     }
 
     private AiGateway.Answer answer(AiSettings.Provider provider, String model, AiCounters.Calls counters) {
-        // The library takes the end of the connection for the end of the answer.
+        // The library treats a closed connection as a complete response, so check for an end marker.
         if (response == null || (response.finishReason() == null && !isDone)) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
@@ -269,7 +275,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         Double cost = provider.cost(model, input, output);
         counters.recordUsage(input, output, cost == null ? 0 : cost);
         FinishReason end = response.finishReason();
-        if (start < 0) {
+        if (answerStart < 0) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.REFUSED,
                     end == FinishReason.LENGTH
@@ -278,7 +284,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         }
         boolean truncated = end != null && end != FinishReason.STOP;
         return new AiGateway.Answer(
-                text.substring(start), provider.name(), model, input, output, cost, false, truncated);
+                text.substring(answerStart), provider.name(), model, input, output, cost, false, truncated);
     }
 
     private static long count(@Nullable Integer tokens) {
@@ -286,13 +292,13 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     }
 
     @Override
-    public void onPartialResponse(String piece) {
-        text.append(piece);
+    public void onPartialResponse(String chunk) {
+        text.append(chunk);
     }
 
     @Override
-    public void onCompleteResponse(ChatResponse whole) {
-        response = whole;
+    public void onCompleteResponse(ChatResponse completeResponse) {
+        response = completeResponse;
     }
 
     @Override

@@ -5,8 +5,8 @@ import java.time.Clock;
 import java.time.Duration;
 
 /**
- * One provider's token quota for a UTC day. A call counts from its start with all that it may use, so parallel calls
- * cannot pass the limit together. Thread-safe.
+ * One provider's token quota per UTC day. Each call reserves its maximum usage up front, so concurrent calls count
+ * against the limit immediately. Thread-safe.
  */
 final class DailyTokenQuota {
     /** The tokens reserved at the start of a call. */
@@ -25,12 +25,12 @@ final class DailyTokenQuota {
     }
 
     /** @throws AiProviderFailure DAILY_LIMIT */
-    Reservation reserve(AiRequest question) {
-        long prompt = LlmTokenEstimator.count(question.system)
-                + question.messages.stream()
-                        .mapToLong(each -> LlmTokenEstimator.count(each.text()))
+    Reservation reserve(AiRequest aiRequest) {
+        long prompt = LlmTokenEstimator.count(aiRequest.system)
+                + aiRequest.messages.stream()
+                        .mapToLong(message -> LlmTokenEstimator.count(message.text()))
                         .sum();
-        return reserve(prompt, prompt + question.options.answerTokensMax());
+        return reserve(prompt, prompt + aiRequest.options.answerTokensMax());
     }
 
     private synchronized Reservation reserve(long prompt, long tokens) {
@@ -50,20 +50,20 @@ final class DailyTokenQuota {
         return new Reservation(day, prompt, tokens);
     }
 
-    /** Counts the tokens of the answer in place of the share. They are estimated if the provider has reported none. */
-    void answered(Reservation share, AiGateway.Answer answer) {
+    /** Replaces the reservation with the actual usage, which is estimated if the provider reported none. */
+    void settle(Reservation reservation, AiGateway.Answer answer) {
         long reported = answer.inputTokens() + answer.outputTokens();
-        replace(share, reported > 0 ? reported : share.prompt() + LlmTokenEstimator.count(answer.text()));
+        replace(reservation, reported > 0 ? reported : reservation.prompt() + LlmTokenEstimator.count(answer.text()));
     }
 
-    /** For a call that the provider has not taken. */
-    void refund(Reservation share) {
-        replace(share, 0);
+    /** Releases the reservation of a call that the provider did not process. */
+    void refund(Reservation reservation) {
+        replace(reservation, 0);
     }
 
-    private synchronized void replace(Reservation share, long tokens) {
-        if (share.day() == day) {
-            used += tokens - share.tokens();
+    private synchronized void replace(Reservation reservation, long tokens) {
+        if (reservation.day() == day) {
+            used += tokens - reservation.tokens();
         }
     }
 }

@@ -1,4 +1,4 @@
-/** The providers of AI models: which ones a project uses, the calls to them, their circuit breakers, and the cache of answers. */
+/** LLM providers: per-project selection, calls with retries and fallback, circuit breakers, and the response cache. */
 @NullMarked
 package io.synap.logs.assistant.ai;
 

@@ -29,14 +29,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A completed analysis, or else the present patterns of a project, as evidence for a language model. It checks no permission. Its
- * methods wait for the server. Immutable.
+ * Presents a completed analysis, or else a project's current patterns, as evidence for an LLM. Methods block and check
+ * no permissions. Immutable.
  */
 public final class AnalysisPromptContext {
-    /** The member of the evidence that counts the patterns which are on none of its pages. */
+    /** The JSON field that counts the patterns missing from all pages of the evidence. */
     static final String NOT_LISTED = "patterns_not_listed";
 
-    /** Of a project without an analysis. */
+    /** The pattern limit for a project without an analysis. */
     private static final int PATTERNS_MAX = 100;
 
     private static final PromptFieldSelector ANALYSIS = new PromptFieldSelector(
@@ -52,7 +52,7 @@ public final class AnalysisPromptContext {
             "level confidence");
     private static final PromptFieldSelector PATTERN =
             new PromptFieldSelector("pattern_id count template", "level", "first@first_ms last@last_ms example");
-    private static final PromptFieldSelector FURTHER =
+    private static final PromptFieldSelector RARE_PATTERN =
             new PromptFieldSelector("pattern_id=id count category template", "", "");
     private static final PromptFieldSelector ANOMALY = new PromptFieldSelector(
             "kind from@from_ms pattern_id source template ",
@@ -81,8 +81,10 @@ public final class AnalysisPromptContext {
     }
 
     /**
-     * @param analysis its id; empty for the one that was completed last, or for the present patterns if there is none
-     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if it is not completed
+     * @param analysis an analysis id; empty selects the latest completed analysis, or the current patterns if there
+     *     is none
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if the analysis is not
+     *     completed
      */
     public static AnalysisPromptContext of(LogProjectStore store, String project, String analysis) {
         return new AnalysisPromptContext(
@@ -93,8 +95,8 @@ public final class AnalysisPromptContext {
                         : CompletedAnalysis.read(store, project, analysis));
     }
 
-    /** The present patterns, also if the project has an analysis. */
-    public static AnalysisPromptContext ofPresent(LogProjectStore store, String project) {
+    /** Creates a context from the current patterns, ignoring any analysis. */
+    public static AnalysisPromptContext ofCurrentPatterns(LogProjectStore store, String project) {
         return new AnalysisPromptContext(store, project, null);
     }
 
@@ -103,50 +105,50 @@ public final class AnalysisPromptContext {
     }
 
     /**
-     * The evidence for a prompt: redacted JSON of at most so many tokens, with {@code omitted} for what does not fit.
+     * Returns redacted evidence JSON within a token budget. Its {@code omitted} field counts the rows that did not fit.
      *
      * @throws SynapException INVALID_ARGUMENT if the budget is below {@link TokenBudget#BUDGET_MIN}
      */
-    public ObjectNode within(int budget, TextRedactor redaction) {
+    public ObjectNode evidenceWithinBudget(int budget, TextRedactor redactor) {
         OutputDetailLevel tier = budget < 2 * OutputDetailLevel.MINIMAL.tokensMax()
                 ? OutputDetailLevel.MINIMAL
                 : OutputDetailLevel.STANDARD;
-        ObjectNode json = TokenBudget.of(evidence(tier, redaction), tier, budget, "", null)
+        ObjectNode json = TokenBudget.of(evidence(tier, redactor), tier, budget, "", null)
                 .json();
         ObjectNode data = json.withObjectProperty("data");
         return json.has("omitted") ? data.set("omitted", json.get("omitted")) : data;
     }
 
-    /** All that the tier shows, as a result for {@link TokenBudget}. */
-    public ObjectNode evidence(OutputDetailLevel tier, TextRedactor redaction) {
+    /** Returns all evidence of the tier, as input for {@link TokenBudget}. */
+    public ObjectNode evidence(OutputDetailLevel tier, TextRedactor redactor) {
         if (analysis == null) {
-            return present(tier, redaction);
+            return currentPatternEvidence(tier, redactor);
         }
         AnalysisReport report = analysis.report();
-        // Findings have the templates of these patterns, and not their examples.
-        report.patterns().forEach(each -> redaction.learn(each.example()));
-        ObjectNode json = ANALYSIS.of(SnakeCaseJson.MAPPER.valueToTree(analysis), tier, redaction);
+        // Learn secrets from the examples, because findings contain only the templates.
+        report.patterns().forEach(each -> redactor.learn(each.example()));
+        ObjectNode json = ANALYSIS.of(SnakeCaseJson.MAPPER.valueToTree(analysis), tier, redactor);
         if (tier != OutputDetailLevel.MINIMAL
                 && !report.summary().limitsReached().isEmpty()) {
             json.put(
                     "limits_reached",
-                    redaction.apply(String.join(" ", report.summary().limitsReached())));
+                    redactor.apply(String.join(" ", report.summary().limitsReached())));
         }
 
-        json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redaction));
-        json.set("anomalies", ANOMALY.ofAll(report.anomalies(), tier, redaction));
-        json.set("correlations", PromptFieldSelector.CORRELATION.ofAll(report.correlations(), tier, redaction));
-        json.set("bottlenecks", BOTTLENECK.ofAll(report.bottlenecks(), tier, redaction));
-        json.set("other_patterns", PATTERN.ofAll(others(report.patterns()), tier, redaction));
+        json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redactor));
+        json.set("anomalies", ANOMALY.ofAll(report.anomalies(), tier, redactor));
+        json.set("correlations", PromptFieldSelector.CORRELATION.ofAll(report.correlations(), tier, redactor));
+        json.set("bottlenecks", BOTTLENECK.ofAll(report.bottlenecks(), tier, redactor));
+        json.set("other_patterns", PATTERN.ofAll(nonErrorPatterns(report.patterns()), tier, redactor));
         if (tier == OutputDetailLevel.FULL) {
-            Set<String> shown = report.patterns().stream()
+            Set<String> listedIds = report.patterns().stream()
                     .map(AnalysisReport.TopPattern::patternId)
                     .collect(Collectors.toSet());
-            List<?> further = analysis.comparisonInput(store).patterns().stream()
-                    .filter(each -> !shown.contains(each.id()))
+            List<?> rarePatterns = analysis.comparisonInput(store).patterns().stream()
+                    .filter(each -> !listedIds.contains(each.id()))
                     .toList();
-            json.set("rarer_patterns", FURTHER.ofAll(further, tier, redaction));
-            json.set("timeline", STEP.ofAll(report.timeline(), tier, redaction));
+            json.set("rarer_patterns", RARE_PATTERN.ofAll(rarePatterns, tier, redactor));
+            json.set("timeline", STEP.ofAll(report.timeline(), tier, redactor));
         }
         int listed = report.patterns().size() + json.path("rarer_patterns").size();
         return report.summary().patterns() > listed
@@ -161,7 +163,7 @@ public final class AnalysisPromptContext {
                 .toList();
     }
 
-    private static List<AnalysisReport.TopPattern> others(List<AnalysisReport.TopPattern> patterns) {
+    private static List<AnalysisReport.TopPattern> nonErrorPatterns(List<AnalysisReport.TopPattern> patterns) {
         return patterns.stream()
                 .filter(each -> each.category() == LogErrorCategory.NONE)
                 .toList();
@@ -177,70 +179,70 @@ public final class AnalysisPromptContext {
 
     /** The patterns that report a problem, the most severe first. They are not redacted. */
     public List<AnalysisReport.TopPattern> problems() {
-        return problems(analysis == null ? presentPatterns() : analysis.report().patterns());
+        return problems(analysis == null ? currentPatterns() : analysis.report().patterns());
     }
 
-    /** The patterns with the most severe levels, and among those the most frequent. */
-    private List<AnalysisReport.TopPattern> presentPatterns() {
+    /** Returns the project's top patterns, ordered by log level and then by count. */
+    private List<AnalysisReport.TopPattern> currentPatterns() {
         Comparator<PatternWithExample> order = Comparator.comparing(
                 PatternWithExample::summary,
                 Comparator.comparingInt((PatternSummary each) -> PatternSummary.LEVELS.indexOf(each.severity()))
                         .thenComparingLong(PatternSummary::count)
                         .thenComparing(PatternSummary::id));
-        PriorityQueue<PatternWithExample> kept = new PriorityQueue<>(order);
+        PriorityQueue<PatternWithExample> topPatterns = new PriorityQueue<>(order);
         new StoredPatternReader(rooms)
                 .allWithExamples()
                 .filter(each -> !each.summary().ignored())
                 .forEach(each -> {
-                    kept.add(each);
-                    if (kept.size() > PATTERNS_MAX) {
-                        kept.remove();
+                    topPatterns.add(each);
+                    if (topPatterns.size() > PATTERNS_MAX) {
+                        topPatterns.remove();
                     }
                 });
         PatternClassifier classifier = PatternClassifier.of(store, rooms.project());
-        return kept.stream()
+        return topPatterns.stream()
                 .sorted(order.reversed())
                 .map(each -> classified(each, classifier))
                 .toList();
     }
 
-    private ObjectNode present(OutputDetailLevel tier, TextRedactor redaction) {
-        List<AnalysisReport.TopPattern> patterns = presentPatterns();
-        MiningCheckpoint last = rooms.checkpoint();
+    private ObjectNode currentPatternEvidence(OutputDetailLevel tier, TextRedactor redactor) {
+        List<AnalysisReport.TopPattern> patterns = currentPatterns();
+        MiningCheckpoint checkpoint = rooms.checkpoint();
         ObjectNode json = SnakeCaseJson.object()
                 .put("project", rooms.project())
-                .put("records", last.entries())
-                .put("pattern_count", last.patterns());
-        json.set("problems", PROBLEM.ofAll(problems(patterns), tier, redaction));
-        return json.set("other_patterns", PATTERN.ofAll(others(patterns), tier, redaction));
+                .put("records", checkpoint.entries())
+                .put("pattern_count", checkpoint.patterns());
+        json.set("problems", PROBLEM.ofAll(problems(patterns), tier, redactor));
+        return json.set("other_patterns", PATTERN.ofAll(nonErrorPatterns(patterns), tier, redactor));
     }
 
     /**
-     * These patterns with their examples: as the analysis has them, or else as they are at present.
+     * Returns these patterns with examples, from the analysis or else from the project's current state.
      *
      * @throws SynapException PATTERN_NOT_FOUND
      */
-    public ArrayNode patterns(List<String> ids, TextRedactor redaction) {
-        List<AnalysisReport.TopPattern> known =
+    public ArrayNode patterns(List<String> ids, TextRedactor redactor) {
+        List<AnalysisReport.TopPattern> reportPatterns =
                 analysis == null ? List.of() : analysis.report().patterns();
         PatternClassifier classifier = PatternClassifier.of(store, rooms.project());
         StoredPatternReader stored = new StoredPatternReader(rooms);
         List<AnalysisReport.TopPattern> patterns = ids.stream()
-                .map(id -> known.stream()
+                .map(id -> reportPatterns.stream()
                         .filter(each -> each.patternId().equals(id))
                         .findFirst()
                         .orElseGet(() -> classified(stored.getWithExample(StoredPatternReader.checkId(id)), classifier)))
                 .toList();
-        return PROBLEM.ofAll(patterns, OutputDetailLevel.STANDARD, redaction);
+        return PROBLEM.ofAll(patterns, OutputDetailLevel.STANDARD, redactor);
     }
 
-    /** A pattern as it is at present, in the form that an analysis keeps. */
+    /** Converts a stored pattern to the classified form used in reports. */
     public static AnalysisReport.TopPattern classified(PatternWithExample pattern, PatternClassifier classifier) {
         return classified(pattern.summary(), pattern.example().get(), classifier.classify(pattern));
     }
 
     public static AnalysisReport.TopPattern classified(
-            PatternSummary summary, String example, PatternClassification found) {
+            PatternSummary summary, String example, PatternClassification classification) {
         return new AnalysisReport.TopPattern(
                 summary.id(),
                 summary.template(),
@@ -249,10 +251,10 @@ public final class AnalysisPromptContext {
                 Objects.requireNonNullElse(summary.firstSeenMs(), 0L),
                 Objects.requireNonNullElse(summary.lastSeenMs(), 0L),
                 example,
-                found.category(),
-                found.severity(),
-                found.confidence(),
-                found.evidence(),
+                classification.category(),
+                classification.severity(),
+                classification.confidence(),
+                classification.evidence(),
                 null);
     }
 }

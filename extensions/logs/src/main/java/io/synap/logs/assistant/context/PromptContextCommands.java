@@ -17,7 +17,7 @@ import io.synap.logs.store.LogProjectStore;
 
 /** Returns an analysis' context within a token budget. Thread-safe. */
 public final class PromptContextCommands {
-    /** For a caller that puts the server's address before the link. */
+    /** Tokens reserved for a caller that prepends the server's origin to the link. */
     private static final int ORIGIN_TOKENS = 40;
 
     private final LogProjectStore store;
@@ -33,10 +33,10 @@ public final class PromptContextCommands {
     private ExtensionReply get(ExtensionRequest request) {
         OutputDetailLevel tier = OutputDetailLevel.of(request.text(TIER, OutputDetailLevel.STANDARD.text()));
         String cursor = request.has(CURSOR) ? request.text(CURSOR) : null;
-        // A cursor keeps to its analysis when a later one is completed.
-        String ofCursor = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
+        // A cursor stays pinned to its analysis, even if a newer one completes.
+        String cursorAnalysisId = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
         AnalysisPromptContext context =
-                AnalysisPromptContext.of(store, request.project(), request.text(TICKET_ANALYSIS, ofCursor));
+                AnalysisPromptContext.of(store, request.project(), request.text(TICKET_ANALYSIS, cursorAnalysisId));
         String id = context.analysis().map(CompletedAnalysis::id).orElse("");
         ObjectNode evidence = context.evidence(tier, store.newRedactor());
         if (id.isEmpty()) {

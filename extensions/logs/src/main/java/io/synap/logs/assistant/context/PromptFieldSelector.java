@@ -11,10 +11,11 @@ import java.time.Instant;
 import java.util.Set;
 
 /**
- * The fields of a kind of row that a model gets in each tier. They are redacted, and empty ones are left out. Immutable.
+ * Selects the fields of a row that an LLM receives in each tier. Values are redacted, and empty ones are omitted.
+ * Immutable.
  *
- * <p>Each tier has its own fields and those of the tiers before it, with blanks between them. A field is {@code name}, {@code
- * name=path/to/value}, or {@code name@path} for milliseconds since 1970, which are shown as a time of ISO 8601.
+ * <p>Each tier is a space-separated field list that extends the lower tiers. A field is {@code name},
+ * {@code name=path/to/value}, or {@code name@path} for epoch milliseconds to format as ISO 8601.
  */
 public record PromptFieldSelector(String minimal, String standard, String full) {
     public static final PromptFieldSelector CORRELATION = new PromptFieldSelector(
@@ -23,22 +24,23 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
                     + " episodes direction",
             "example@example_ms explanation");
 
-    /** The server has made them, and the next call needs them as they are. */
+    /** Server-generated ids are not redacted, because follow-up calls need them verbatim. */
     private static final Set<String> IDS =
             Set.of("id", "pattern_id", "record_id", "analysis", "project", "patterns", "related_pattern_ids");
 
-    /** An example or a template of this length can have been cut when it was stored. */
+    /** An example or template of this length may have been truncated when it was stored. */
     private static final int STORED_CHARS = 499;
 
     private static final int WORD_CHARS_MAX = 200;
 
-    public ObjectNode of(JsonNode row, OutputDetailLevel tier, TextRedactor redaction) {
-        // A template or a message can lack the name that marks a secret.
-        redaction.learn(row.path("example").asText());
-        redaction.learn(row.path("body").asText());
-        redaction.learn(row.at("/change/evidence").asText());
-        redaction.learn(row.path("attributes").toString());
-        ObjectNode shown = SnakeCaseJson.object();
+    public ObjectNode of(JsonNode row, OutputDetailLevel tier, TextRedactor redactor) {
+        // Learn secrets from the raw text first, because a template or message may lack the field name that identifies
+        // them.
+        redactor.learn(row.path("example").asText());
+        redactor.learn(row.path("body").asText());
+        redactor.learn(row.at("/change/evidence").asText());
+        redactor.learn(row.path("attributes").toString());
+        ObjectNode selected = SnakeCaseJson.object();
         String fields = minimal + " " + (tier == OutputDetailLevel.MINIMAL ? "" : standard) + " "
                 + (tier == OutputDetailLevel.FULL ? full : "");
         for (String field : fields.strip().split(" +", -1)) {
@@ -49,26 +51,26 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
                 continue;
             }
             if (field.contains("@")) {
-                shown.put(parts[0], Instant.ofEpochMilli(value.asLong()).toString());
+                selected.put(parts[0], Instant.ofEpochMilli(value.asLong()).toString());
             } else if ((path.endsWith("example") || path.endsWith("template")) && value.asText().length() >= STORED_CHARS) {
-                shown.put(parts[0], redaction.apply(withoutLastWord(value.asText())) + "...");
+                selected.put(parts[0], redactor.apply(withoutLastWord(value.asText())) + "...");
             } else {
                 boolean isId = IDS.contains(path.substring(path.lastIndexOf('/') + 1));
-                shown.set(parts[0], isId ? value : redaction.apply(value));
+                selected.set(parts[0], isId ? value : redactor.apply(value));
             }
         }
-        return shown;
+        return selected;
     }
 
-    /** The start of a secret is not recognized. */
+    /** Drops the last word, which may be a truncated secret that redaction would miss. */
     private static String withoutLastWord(String text) {
         return TextTruncation.truncate(text, Math.max(text.lastIndexOf(' ') + 1, text.length() - WORD_CHARS_MAX));
     }
 
     /** @param rows records or JSON objects */
-    public ArrayNode ofAll(Iterable<?> rows, OutputDetailLevel tier, TextRedactor redaction) {
-        ArrayNode shown = SnakeCaseJson.MAPPER.createArrayNode();
-        rows.forEach(row -> shown.add(of(SnakeCaseJson.tree(row), tier, redaction)));
-        return shown;
+    public ArrayNode ofAll(Iterable<?> rows, OutputDetailLevel tier, TextRedactor redactor) {
+        ArrayNode selected = SnakeCaseJson.MAPPER.createArrayNode();
+        rows.forEach(row -> selected.add(of(SnakeCaseJson.tree(row), tier, redactor)));
+        return selected;
     }
 }

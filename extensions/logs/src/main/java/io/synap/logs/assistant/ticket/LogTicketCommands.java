@@ -29,9 +29,12 @@ import io.synap.protocol.error.SynapException;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The tickets of each project, in a compacted room with their ids as keys. Nothing of them stays on the heap. Thread-safe. */
+/**
+ * Handles the ticket commands. Each project's tickets are stored in a compacted room keyed by id, and are not cached on
+ * the heap. Thread-safe.
+ */
 public final class LogTicketCommands {
-    /** Finding a ticket reads the whole room. */
+    /** The per-project limit. It is low because a lookup scans the whole room. */
     private static final int TICKETS_MAX = 1000;
 
     private static final int PATTERNS_MAX = 10;
@@ -45,42 +48,42 @@ public final class LogTicketCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(TicketDescriptors.CREATE_TICKET, this::create);
         handlers.add(TicketDescriptors.LIST_TICKETS, this::list);
-        handlers.add(TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(linked(request, json(get(request)))));
+        handlers.add(TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(withConsoleLink(request, json(get(request)))));
         handlers.add(TicketDescriptors.UPDATE_TICKET, this::update);
         handlers.add(TicketDescriptors.DELETE_TICKET, this::delete);
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        // The answer has evidence from the logs.
+        // Require read permission, because the reply contains evidence from the logs.
         request.caller().require(Permission.READ, request.project());
-        Ticket ticket = requested(request);
+        Ticket ticket = parseTicket(request);
         LogProjectRooms rooms = store.rooms(request.project());
-        // Before the evidence is read, so that a repetition also succeeds if the analysis has been deleted.
-        Optional<ObjectNode> earlier = earlier(request, ticket);
-        if (earlier.isEmpty()) {
+        // Check for a duplicate before reading evidence, so that a retry succeeds even if the analysis was deleted.
+        Optional<ObjectNode> duplicate = findDuplicate(request, ticket);
+        if (duplicate.isEmpty()) {
             ObjectNode json = SnakeCaseJson.object(ticket).set("evidence", evidence(request, ticket));
             synchronized (this) {
-                earlier = earlier(request, ticket);
-                if (earlier.isEmpty()) {
-                    freeCapacity(rooms);
+                duplicate = findDuplicate(request, ticket);
+                if (duplicate.isEmpty()) {
+                    ensureCapacity(rooms);
                     rooms.tickets().durable().put(ticket.id(), json);
-                    return ExtensionReply.of(linked(request, json).put("created", true));
+                    return ExtensionReply.of(withConsoleLink(request, json).put("created", true));
                 }
             }
         }
-        return ExtensionReply.of(200, linked(request, earlier.get()).put("created", false));
+        return ExtensionReply.of(200, withConsoleLink(request, duplicate.get()).put("created", false));
     }
 
-    private Ticket requested(ExtensionRequest request) {
+    private Ticket parseTicket(ExtensionRequest request) {
         String title = request.text(TITLE).strip();
         if (title.isEmpty() || title.length() > TITLE.max() || title.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid("title has 1 to " + TITLE.max() + " characters, and no control characters");
         }
         String description = request.text(DESCRIPTION, "", (int) DESCRIPTION.max());
-        String random = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
+        String generatedId = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
         long now = store.nowMillis();
         return new Ticket(
-                LogProjectStore.checkId("ticket", request.text(ID, random)),
+                LogProjectStore.checkId("ticket", request.text(ID, generatedId)),
                 title,
                 description,
                 request.choice(SEVERITY, "medium", Ticket.SEVERITIES),
@@ -92,43 +95,46 @@ public final class LogTicketCommands {
                 now);
     }
 
-    /** The ticket that the same request has made. Without an id, one that is done does not count: its problem has returned. */
-    private Optional<ObjectNode> earlier(ExtensionRequest request, Ticket ticket) {
+    /**
+     * Finds the ticket created by an identical request. Without an explicit id, resolved and closed tickets are
+     * ignored, because the problem has recurred.
+     */
+    private Optional<ObjectNode> findDuplicate(ExtensionRequest request, Ticket ticket) {
         if (!request.has(ID)) {
             return table(request)
                     .scan()
                     .filter(event -> {
                         Ticket other = ticket(event);
-                        return !other.isDone() && other.repeats(ticket);
+                        return !other.isDone() && other.isDuplicateOf(ticket);
                     })
                     .findFirst()
                     .map(LogTicketCommands::json);
         }
-        Optional<RoomEvent<byte[]>> found = find(request);
-        if (found.isPresent() && !ticket(found.get()).repeats(ticket)) {
+        Optional<RoomEvent<byte[]>> existing = find(request);
+        if (existing.isPresent() && !ticket(existing.get()).isDuplicateOf(ticket)) {
             throw new SynapException(ErrorCode.TICKET_EXISTS, "another ticket has the id '" + ticket.id() + "'");
         }
-        return found.map(LogTicketCommands::json);
+        return existing.map(LogTicketCommands::json);
     }
 
     private ObjectNode evidence(ExtensionRequest request, Ticket ticket) {
         AnalysisPromptContext context = ticket.analysis().isEmpty()
-                ? AnalysisPromptContext.ofPresent(store, request.project())
+                ? AnalysisPromptContext.ofCurrentPatterns(store, request.project())
                 : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
         TextRedactor redaction = store.newRedactor();
         ObjectNode linked =
                 SnakeCaseJson.object().set("linked_patterns", context.patterns(ticket.patterns(), redaction));
-        // The budget has capacity for all patterns; the tier cuts their texts.
+        // The large budget fits all patterns, while the standard tier truncates their strings.
         ObjectNode evidence = TokenBudget.of(
                         linked, OutputDetailLevel.STANDARD, OutputDetailLevel.FULL.tokensMax(), "", null)
                 .json()
                 .withObjectProperty("data");
         return ticket.analysis().isEmpty()
                 ? evidence
-                : evidence.setAll(context.within(OutputDetailLevel.STANDARD.tokensMax(), redaction));
+                : evidence.setAll(context.evidenceWithinBudget(OutputDetailLevel.STANDARD.tokensMax(), redaction));
     }
 
-    private void freeCapacity(LogProjectRooms rooms) {
+    private void ensureCapacity(LogProjectRooms rooms) {
         store.metadata().addToProject(rooms.project(), rooms.tickets()::create);
         if (rooms.tickets().info().length() >= TICKETS_MAX) {
             throw new SynapException(
@@ -141,7 +147,7 @@ public final class LogTicketCommands {
         return Ticket.FIELDS.query(
                 request,
                 table(request).scan().map(LogTicketCommands::ticket),
-                ticket -> linked(request, SnakeCaseJson.MAPPER.valueToTree(ticket)));
+                ticket -> withConsoleLink(request, SnakeCaseJson.MAPPER.valueToTree(ticket)));
     }
 
     private synchronized ExtensionReply update(ExtensionRequest request) {
@@ -154,7 +160,7 @@ public final class LogTicketCommands {
                 .put("severity", request.choice(SEVERITY, json.path("severity").asText(), Ticket.SEVERITIES))
                 .put("updated_ms", store.nowMillis());
         table(request).durable().put(request.text(ID), json);
-        return ExtensionReply.of(linked(request, json));
+        return ExtensionReply.of(withConsoleLink(request, json));
     }
 
     private synchronized ExtensionReply delete(ExtensionRequest request) {
@@ -185,7 +191,7 @@ public final class LogTicketCommands {
         return SnakeCaseJson.read(event.value(), ObjectNode.class);
     }
 
-    private ObjectNode linked(ExtensionRequest request, ObjectNode ticket) {
+    private ObjectNode withConsoleLink(ExtensionRequest request, ObjectNode ticket) {
         String path = ConsoleLinks.path(
                 request.project(), "tickets", "ticket", ticket.path("id").asText());
         return ticket.put("link", request.link(store.settings().links(), path));

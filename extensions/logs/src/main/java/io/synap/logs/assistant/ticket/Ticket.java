@@ -5,11 +5,11 @@ import io.synap.logs.descriptor.TicketDescriptors;
 import java.util.List;
 
 /**
- * A ticket as lists show it. The stored form also has its {@code evidence}. Immutable.
+ * The list view of a ticket. The stored form also contains {@code evidence}. Immutable.
  *
- * @param analysis its id; empty if none is linked
- * @param patterns their ids
- * @param author empty on a server without accounts
+ * @param analysis the linked analysis id, or empty
+ * @param patterns the linked pattern ids
+ * @param author empty on a server without user accounts
  */
 public record Ticket(
         String id,
@@ -22,7 +22,7 @@ public record Ticket(
         String author,
         long createdMs,
         long updatedMs) {
-    /** Those of errors, without {@code none}. */
+    /** The error severities, excluding {@code none}. */
     public static final List<String> SEVERITIES = TicketDescriptors.SEVERITY.choices();
 
     public static final List<String> STATUSES = TicketDescriptors.STATUS.choices();
@@ -44,12 +44,12 @@ public record Ticket(
         return status.equals("resolved") || status.equals("closed");
     }
 
-    /** Whether the same request can have made both. The severity does not count, because it can be changed. */
-    boolean repeats(Ticket other) {
-        return request().equals(other.request());
+    /** Whether both tickets could come from the same create request. Ignores the severity, which is editable. */
+    boolean isDuplicateOf(Ticket other) {
+        return deduplicationKey().equals(other.deduplicationKey());
     }
 
-    private List<Object> request() {
+    private List<Object> deduplicationKey() {
         return List.of(title, description, analysis, patterns, author);
     }
 }

@@ -25,10 +25,10 @@ final class KeyedTokenBuckets implements TimeMeter {
     private long lastMillis;
     private long elapsedMillis;
 
-    /** @param step the time after which a bucket has one more token */
-    KeyedTokenBuckets(InstantSource clock, int size, Duration step) {
+    /** @param refillInterval the time to refill one token */
+    KeyedTokenBuckets(InstantSource clock, int size, Duration refillInterval) {
         this.clock = clock;
-        this.limit = Bandwidth.builder().capacity(size).refillGreedy(1, step).build();
+        this.limit = Bandwidth.builder().capacity(size).refillGreedy(1, refillInterval).build();
     }
 
     /** Takes a token and returns 0, or else returns the milliseconds until there is one. */
@@ -49,8 +49,8 @@ final class KeyedTokenBuckets implements TimeMeter {
         }
     }
 
-    /** Whether a token was taken for this key at some time. */
-    synchronized boolean knows(String key) {
+    /** Whether the key has a bucket: a token was taken for it, and it has not been evicted. */
+    synchronized boolean containsKey(String key) {
         return keys.containsKey(key);
     }
 

@@ -48,7 +48,7 @@ record ShareLink(
         return maxViews != 0 && views >= maxViews;
     }
 
-    /** When it has ended, or will end at the latest. */
+    /** The time at which the link became inactive, or its expiry time if it is still active. */
     long endMs() {
         return Math.min(expiresMs, isUsedUp() ? viewedMs : revokedMs == 0 ? expiresMs : revokedMs);
     }
@@ -83,7 +83,7 @@ record ShareLink(
                 newRevokedMs);
     }
 
-    /** For the users of its project. It has no hashes. */
+    /** Returns the link's API representation for project members, without the token and password hashes. */
     ObjectNode toJson(long now) {
         return SnakeCaseJson.object()
                 .put("id", id)

@@ -59,7 +59,7 @@ public final class ShareLinkCommands {
         links.removeAll(project);
     }
 
-    /** The answer to a link that does not exist. */
+    /** The error for a link that does not exist. */
     public static SynapException unknownLink() {
         return new SynapException(
                 ErrorCode.SHARE_NOT_FOUND,
@@ -84,7 +84,7 @@ public final class ShareLinkCommands {
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        // The link would show what its creator may not see.
+        // Without this check, the link could expose a report that its creator may not read.
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
         String name = request.name(NAME, (int) NAME.max());
@@ -130,7 +130,7 @@ public final class ShareLinkCommands {
     }
 
     private String hashPassword(String password) {
-        // An empty one is likely a variable that was not set, and must not give an open link.
+        // An empty password probably comes from an unset variable, and must not create an unprotected link.
         if (password.isEmpty() || password.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
                     "a password must not be empty or have control characters; leave it out for a link without one");
@@ -160,7 +160,10 @@ public final class ShareLinkCommands {
         return listSchema(() -> now).query(request, links.list(project), link -> link.toJson(now));
     }
 
-    /** Also in a project that is deleted, whose links would work again when it is restored. */
+    /**
+     * Revokes a link. This also works in a soft-deleted project, because restoring the project would reactivate its
+     * links.
+     */
     private ExtensionReply revoke(ExtensionRequest request) {
         long now = store.nowMillis();
         ShareLink link = links.find(request.text(ID))

@@ -26,7 +26,7 @@ public final class ShareLinkPages {
 
     private ShareLinkPages() {}
 
-    /** Any error of a request for a link. */
+    /** Renders the error page for a failed link request. */
     public static String error(ErrorCode code, String detail) {
         String title = code == ErrorCode.SHARE_NOT_FOUND
                 ? "This link does not work"
@@ -37,7 +37,7 @@ public final class ShareLinkPages {
         return page(title, "<p>" + toHtmlSentences(text) + "</p>");
     }
 
-    /** @param problem with the password that was sent; empty for none */
+    /** @param problem the error message for the submitted password; empty if there is none */
     static String form(ShareLink link, String problem) {
         long remainingViews = link.maxViews() - link.views();
         String views = link.maxViews() == 0
@@ -64,7 +64,7 @@ public final class ShareLinkPages {
         return TIME.format(Instant.ofEpochMilli(millis));
     }
 
-    /** A message of the server as HTML. Its last part says what to do, and becomes a sentence of its own. */
+    /** Converts an error message to escaped HTML. Each semicolon-separated clause becomes a sentence. */
     private static String toHtmlSentences(String message) {
         StringBuilder text = new StringBuilder();
         for (String part : message.split("; ", -1)) {

@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 final class ShareLinkRateLimiter {
     private static final int NETWORK_BYTES = 8;
 
-    /** By network. */
+    /** Limits lookups of unknown links per client network. */
     private final KeyedTokenBuckets unknownLinks;
 
-    /** By visitor: a network with a link. */
+    /** Limits requests per visitor. A visitor is a pair of client network and link. */
     private final KeyedTokenBuckets visits;
 
     private final KeyedTokenBuckets wrongPasswords;
@@ -31,7 +31,7 @@ final class ShareLinkRateLimiter {
     /** Only its keys are used: the visitors that have sent the right password. */
     private final KeyedTokenBuckets authenticatedVisitors;
 
-    /** By link. It refills faster than one visitor can empty it. */
+    /** Limits wrong passwords per link. The bucket refills faster than a single visitor can drain it. */
     private final KeyedTokenBuckets wrongPasswordsPerLink;
 
     private final KeyedTokenBuckets auditEvents;
@@ -45,7 +45,10 @@ final class ShareLinkRateLimiter {
         auditEvents = new KeyedTokenBuckets(clock, 100, Duration.ofMinutes(1));
     }
 
-    /** An IPv4 address, or the /64 of an IPv6 address, because one machine usually has all of that. */
+    /**
+     * Returns the client's rate-limit key: an IPv4 address, or the /64 prefix of an IPv6 address, because one host
+     * usually owns the whole prefix.
+     */
     static String network(String address) {
         return address.contains(":")
                         && InetAddress.ofLiteral(address.replaceFirst("%.*", "")) instanceof Inet6Address ipv6
@@ -53,9 +56,11 @@ final class ShareLinkRateLimiter {
                 : address;
     }
 
-    /** Searches for a link. A network that has guessed too often only gets those that it has opened before. */
+    /**
+     * Looks up a link. A network that has tried too many unknown links can open only links that it has opened before.
+     */
     Optional<ShareLink> find(String network, String id, Supplier<Optional<ShareLink>> lookup) {
-        boolean isFirstVisit = !visits.knows(visitor(network, id));
+        boolean isFirstVisit = !visits.containsKey(visitor(network, id));
         if (isFirstVisit) {
             throwIfLimited(unknownLinks.take(network), "too many unknown links were tried from your address");
         }
@@ -70,11 +75,13 @@ final class ShareLinkRateLimiter {
         throwIfLimited(visits.take(visitor(network, link.id())), "this link was opened too often from your address");
     }
 
-    /** Tries a password. The wrong ones of other networks do not keep out a visitor that has sent the right one before. */
+    /**
+     * Checks a password. Failed attempts from other networks do not lock out a visitor that has already authenticated.
+     */
     boolean tryPassword(String network, ShareLink link, BooleanSupplier isCorrect) {
         String visitor = visitor(network, link.id());
         throwIfLimited(wrongPasswords.take(visitor), "too many wrong passwords were tried from your address");
-        boolean isNew = !authenticatedVisitors.knows(visitor);
+        boolean isNew = !authenticatedVisitors.containsKey(visitor);
         long waitMillis = isNew ? wrongPasswordsPerLink.take(link.id()) : 0;
         boolean isWrong = false;
         try {
@@ -104,7 +111,10 @@ final class ShareLinkRateLimiter {
         }
     }
 
-    /** Writes an event unless there were too many with these details, from whatever address. The next one counts those. */
+    /**
+     * Writes an audit event, rate-limited per type, link and reason across all addresses. The next event written
+     * reports how many were skipped.
+     */
     void audit(ExtensionRequest.Caller caller, String type, Map<String, String> details) {
         String key = type + " " + details.get("share") + " " + details.get("reason");
         if (auditEvents.take(key) == 0) {

@@ -13,17 +13,17 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The stored links of all projects. They have a metadata store of their own, so a view that waits for the disk holds up
- * no other command. Changes are on disk when their methods return. Thread-safe.
+ * Stores the share links of all projects. Links use a separate metadata store, so persisting a view count does not
+ * block other commands. Changes are durable when the methods return. Thread-safe.
  */
 final class ShareLinkStore {
     private static final int LINKS_PER_PROJECT_MAX = 1000;
     private static final int LINKS_PER_SERVER_MAX = 10_000;
 
-    /** For so long a link that has ended says why, and is listed. */
+    /** How long an inactive link stays listed and tells visitors why it ended. */
     private static final long RETENTION_MILLIS = Duration.ofDays(30).toMillis();
 
-    /** Each removal waits for the disk. */
+    /** Limits the cleanup per added link, because each removal waits for the disk. */
     private static final int REMOVALS_MAX = 16;
 
     /** A token does not name its project, so that part of the keys is empty. */
@@ -57,12 +57,12 @@ final class ShareLinkStore {
     }
 
     /**
-     * Also removes old links, and so more of them than are added.
+     * Adds a link and purges up to {@link #REMOVALS_MAX} links that are past their retention.
      *
      * @throws SynapException LIMIT_REACHED, PROJECT_NOT_FOUND
      */
     synchronized void add(ShareLink link) {
-        // Under the lock, so that the removal of the project leaves no link behind.
+        // Check under the lock that the project exists, so that a concurrent deletion leaves no orphaned link.
         var _ = store.metadata().project(link.project());
         metadata.list(KIND).stream()
                 .filter(old -> !isRetained(old))
@@ -85,7 +85,7 @@ final class ShareLinkStore {
         }
     }
 
-    /** Empty if the link is gone. See {@link ProjectMetadataStore#replace}. */
+    /** Updates a link, or returns empty if it no longer exists. See {@link ProjectMetadataStore#replace}. */
     Optional<ShareLink> update(String id, UnaryOperator<ShareLink> change) {
         return metadata.replace(KIND, "", id, change);
     }

@@ -7,8 +7,8 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /**
- * The secret in the path of a link. Only its hash is stored. The id of the link is the start of that hash, so neither an id nor
- * the time of a search for it tells anything about a token. Immutable.
+ * The secret in a share link's URL path. Only its hash is stored. The link id is a prefix of that hash, so neither the
+ * id nor lookup timing leaks the token. Immutable.
  */
 final class ShareLinkToken {
     private static final int RANDOM_BYTES = 24;
@@ -22,7 +22,10 @@ final class ShareLinkToken {
         this.hash = Sha256.hex(text);
     }
 
-    /** In hexadecimal, because chat programs take - and _ for markup or for the end of an address. */
+    /**
+     * Generates a token. The encoding is hexadecimal, because chat clients treat - and _ as markup or as the end of a
+     * URL.
+     */
     static ShareLinkToken random() {
         byte[] bytes = new byte[RANDOM_BYTES];
         new SecureRandom().nextBytes(bytes);

@@ -26,7 +26,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One request for a link, from its token to the report. Confined to one thread. */
+/**
+ * Handles one share link request: resolves the token, checks the password and serves the report. Confined to one
+ * thread.
+ */
 final class ShareLinkViewHandler {
     /** Shared by all link requests. */
     record Dependencies(
@@ -46,7 +49,7 @@ final class ShareLinkViewHandler {
     private final ExtensionRequest request;
     private final String network;
 
-    /** For the audit log, as far as they are known. */
+    /** The audit event fields collected so far. */
     private final Map<String, String> auditDetails = new HashMap<>();
 
     ShareLinkViewHandler(Dependencies dependencies, ExtensionRequest request) {
@@ -108,7 +111,7 @@ final class ShareLinkViewHandler {
         String inactiveReason = switch (status) {
             case ACTIVE -> "";
             case EXPIRED -> "the link expired on " + ShareLinkPages.formatTime(link.expiresMs());
-            case USED_UP -> "the link was opened as often as it allows";
+            case USED_UP -> "the link has reached its view limit";
             case REVOKED -> "the link was revoked";
         };
         if (!inactiveReason.isEmpty()) {
@@ -118,7 +121,7 @@ final class ShareLinkViewHandler {
 
     private ExtensionReply handle(ShareLink link) throws IOException {
         if (request.has(PASSWORD)) {
-            throw ExtensionRequest.invalid("a password must not be in the address; send it in the body of a POST");
+            throw ExtensionRequest.invalid("a password must not be in the URL; send it in the body of a POST");
         }
         ExportFormat format = format();
         boolean isPost = request.method().equals("POST");
@@ -137,15 +140,16 @@ final class ShareLinkViewHandler {
                 auditRefusal(e);
                 return formResponse(link, e);
             }
-        } else if (link.maxViews() != 0 && !isPost && !request.header("accept").equals(ExportFormat.JSON.media())) {
-            // Programs that preview or scan links look like browsers, but they send no form, and accept more than JSON.
+        } else if (link.maxViews() != 0 && !isPost && !request.header("accept").equals(ExportFormat.JSON.mediaType())) {
+            // Link previewers and scanners must not use up a view. They look like browsers, but they submit no form and
+            // accept more than JSON.
             return formResponse(link, null);
         }
         return serveReport(link, format);
     }
 
     private boolean accepts(ExportFormat format) {
-        return request.header("accept").contains(format.media());
+        return request.header("accept").contains(format.mediaType());
     }
 
     private ExportFormat format() {
@@ -157,7 +161,7 @@ final class ShareLinkViewHandler {
         };
     }
 
-    /** From a form or a JSON object; empty if the body has none. No message may quote the body. */
+    /** Reads the password from a form or JSON body; empty if it is absent. Error messages must not quote the body. */
     private String readPassword() throws IOException {
         byte[] body = request.body().readNBytes(BODY_BYTES_MAX + 1);
         if (body.length > BODY_BYTES_MAX) {
@@ -170,7 +174,7 @@ final class ShareLinkViewHandler {
                     : Stream.of(text.split("&", -1))
                             .filter(field -> field.startsWith(PASSWORD_FIELD_PREFIX))
                             .map(field -> URLDecoder.decode(field.substring(PASSWORD_FIELD_PREFIX.length()), StandardCharsets.UTF_8))
-                            // A file with a password ends with a line break, which no password of a link contains.
+                            // Strip the trailing newline of a password file. Link passwords never contain one.
                             .map(password -> password.replaceFirst("\\r?\\n\\z", ""))
                             .findFirst()
                             .orElse("");
@@ -199,7 +203,7 @@ final class ShareLinkViewHandler {
         }
     }
 
-    /** The report is complete before the view counts, and the view is on disk before the report leaves. */
+    /** Renders the report, then durably counts the view, and only then sends the report. */
     private ExtensionReply serveReport(ShareLink link, ExportFormat format) throws IOException {
         ByteArrayOutputStream report = new ByteArrayOutputStream();
         dependencies.exporter()
@@ -210,7 +214,7 @@ final class ShareLinkViewHandler {
                         new ReportExporter.Options(link.redacted(), true),
                         report);
         if (request.caller().isDisconnected()) {
-            throw new IOException("the client has left");
+            throw new IOException("the client disconnected");
         }
         if (!request.method().equals("HEAD")) {
             var _ = dependencies.links()
@@ -227,7 +231,7 @@ final class ShareLinkViewHandler {
                 ByteBuffer.wrap(report.toByteArray()));
     }
 
-    /** @param error the reason why the password that was sent has not opened the link */
+    /** @param error why the submitted password was rejected; null if none was submitted */
     private static ExtensionReply formResponse(ShareLink link, @Nullable SynapException error) {
         Map<String, String> headers = headers(ExportFormat.HTML, ShareLinkPages.POLICY);
         if (error instanceof RetryAfterException retryAfter) {
@@ -238,7 +242,7 @@ final class ShareLinkViewHandler {
                 error == null ? 200 : error.code().httpStatus(), headers, StandardCharsets.UTF_8.encode(page));
     }
 
-    /** The server adds those that all answers of a public route have. */
+    /** Returns the content headers. The server adds the headers common to all public routes. */
     private static Map<String, String> headers(ExportFormat format, String policy) {
         return new HashMap<>(Map.of("content-type", format.contentType(), "content-security-policy", policy));
     }

@@ -10,14 +10,14 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 
-/** The fields of a message in protobuf's binary form. Confined to one thread. */
+/** Reads the fields of a message in protobuf's binary wire format. Confined to one thread. */
 final class BinaryProtobufReader implements ProtobufFieldReader {
     private final byte[] bytes;
     private final int from;
     private final int to;
     private final CodedInputStream in;
     private long tag;
-    /** A number, or the length of the bytes that end at the position. */
+    /** The current field's numeric value, or the length of its content, which ends at the read position. */
     private long value;
 
     BinaryProtobufReader(byte[] bytes, int from, int to) {
@@ -47,17 +47,19 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
         return true;
     }
 
-    /** Also for tags and lengths, whose upper bits the library's 32-bit methods would ignore. */
+    /**
+     * Reads a 64-bit varint. Tags and lengths use it too, because the library's 32-bit methods ignore the upper bits.
+     */
     private long readVarint() {
         try {
             long number = in.readRawVarint64();
-            // The library's fast path accepts a tenth byte that announces an eleventh.
+            // The library's fast path accepts a tenth byte with the continuation bit set.
             if (bytes[position() - 1] < 0) {
                 throw new InvalidProtocolBufferException("a varint has more than 10 bytes");
             }
             return number;
         } catch (IOException e) {
-            throw malformed("protobuf: a number does not end before byte " + position());
+            throw malformed("protobuf: unterminated varint before byte " + position());
         }
     }
 

@@ -13,8 +13,8 @@ import java.util.Locale;
 import java.util.function.LongConsumer;
 
 /**
- * A body that may be compressed. It is decompressed once without keeping the result, so that one that expands too far is
- * refused before it takes any heap. Confined to one thread.
+ * A request body that may be compressed. A first decompression pass only measures the size, so a decompression bomb is
+ * rejected before heap is allocated for it. Confined to one thread.
  */
 public final class CompressedRequestBody {
     private static final int CHUNK_BYTES = 16 << 10;
@@ -26,8 +26,8 @@ public final class CompressedRequestBody {
     private final int size;
 
     /**
-     * @param encoding the Content-Encoding; gzip is also recognized without it
-     * @param reserveHeap is told the size of each array before it is allocated
+     * @param encoding the Content-Encoding; gzip is also detected without it
+     * @param reserveHeap called with the size of each array before it is allocated
      * @throws SynapException UNSUPPORTED_MEDIA_TYPE, MALFORMED, BODY_TOO_LARGE
      */
     CompressedRequestBody(byte[] rawBody, String encoding, long bytesMax, LongConsumer reserveHeap) {
@@ -35,7 +35,7 @@ public final class CompressedRequestBody {
         this.bytesMax = Math.min(bytesMax, Integer.MAX_VALUE / 2);
         this.reserveHeap = reserveHeap;
         this.isZlib = switch (encoding.strip().toLowerCase(Locale.ROOT)) {
-            // Snappy is a part of Loki's protobuf, and some clients name it here.
+            // Loki's protobuf decoder handles Snappy itself, but some clients also declare it in this header.
             case "", "identity", "snappy" -> false;
             case "deflate" -> true;
             case "gzip", "x-gzip" -> {
@@ -63,7 +63,7 @@ public final class CompressedRequestBody {
         byte[] chunk = new byte[CHUNK_BYTES];
         try (InputStream in = open()) {
             int total = in.readNBytes(chunk, 0, 2);
-            // A reader of lines would decompress it again, without a limit.
+            // Reject nested gzip, which the line reader would decompress without a size limit.
             if (isGzip(chunk)) {
                 throw malformed("the body is compressed twice");
             }
@@ -78,7 +78,7 @@ public final class CompressedRequestBody {
         }
     }
 
-    /** @throws SynapException BODY_TOO_LARGE if the content must not have this length */
+    /** @throws SynapException BODY_TOO_LARGE if the length exceeds the limit */
     int checkLength(long length) {
         if (length > bytesMax) {
             throw new SynapException(
@@ -112,7 +112,7 @@ public final class CompressedRequestBody {
         return head(size);
     }
 
-    /** An array for content that is compressed in another way. */
+    /** Reserves heap for an array and allocates it, for callers that use another compression codec. */
     byte[] allocate(int length) {
         reserveHeap.accept(length);
         return new byte[length];

@@ -24,9 +24,9 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
 
     private static final Set<String> ACTIONS = Set.of("index", "create", "update", "delete");
     private static final String RSYSLOG_TIME = "timereported";
-    /** Clients choose the form of their requests by it. */
+    /** The Elasticsearch version to report. Clients choose their request format by it. */
     private static final String VERSION = "8.19.0";
-    /** The buffer of the answer doubles, and is copied twice. */
+    /** Heap bytes reserved per response character: the buffer grows by doubling and is copied twice. */
     private static final int RESPONSE_HEAP_FACTOR = 4;
 
     private record Action(String name, String index) {}
@@ -36,7 +36,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         return "bulk";
     }
 
-    /** One response to the first requests of clients: the version, the health and the licence. */
+    /** A combined response to the version, health and licence probes that clients send at startup. */
     static ExtensionReply info() {
         return reply(
                 200,
@@ -57,7 +57,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         for (int position = nextLine(body, 0); position < body.length; ) {
             Action action = parseAction(body, position, index);
             int documentStart = nextLine(body, LazyJsonValue.lineEnd(body, position));
-            // After a line that is no action, the next action must not be taken for its document.
+            // After an invalid action line, the next action must not be consumed as its document.
             boolean hasDocument = documentStart < body.length
                     && (action == null
                             ? parseAction(body, documentStart, index) == null
@@ -78,7 +78,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         return LazyJsonValue.skipBlanks(body, from, body.length);
     }
 
-    /** Null if the line is no action. */
+    /** Returns null if the line is not a valid action. */
     private static @Nullable Action parseAction(byte[] body, int position, String defaultIndex) {
         try {
             LazyJsonValue action = LazyJsonValue.object(body, position, LazyJsonValue.lineEnd(body, position))
@@ -93,10 +93,10 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         }
     }
 
-    /** @param documentStart its position; -1 if the action has none */
+    /** @param documentStart the document's offset in the body; -1 if the action has no document */
     private static RawLogLine toLogLine(@Nullable Action action, byte[] body, int documentStart) {
         if (action == null) {
-            throw malformed("the line is no action such as {\"index\":{}}");
+            throw malformed("the line is not an action such as {\"index\":{}}");
         }
         if (action.name().equals("update") || action.name().equals("delete")) {
             throw malformed("logs cannot be changed; the action must be index or create");
@@ -117,7 +117,10 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         return new RawLogLine(text, action.index(), timeNanos, attributes.map(), true);
     }
 
-    /** Takes the level from rsyslog's default template, and returns its time. In other logs a priority is no level. */
+    /**
+     * Reads the level from rsyslog's default template and returns the timestamp, or 0 for other documents, where
+     * "priority" is not a log level.
+     */
     private static long readRsyslog(LazyJsonValue json, LogAttributeCollector attributes) {
         try {
             LazyJsonValue time = json.member(RSYSLOG_TIME);
@@ -138,7 +141,10 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
                 : new String(errorJson(400, "illegal_argument_exception", error), UTF_8);
     }
 
-    /** rsyslog ignores the status: it drops its lines after any JSON, and sends them again after other text. */
+    /**
+     * Sends retryable errors as plain text. rsyslog ignores the status: it drops its lines after any JSON response, and
+     * retries otherwise.
+     */
     @Override
     public ExtensionReply.Bytes refuse(ExtensionRequest request, int status, String code, String message) {
         return IngestProtocol.isRetryable(status)

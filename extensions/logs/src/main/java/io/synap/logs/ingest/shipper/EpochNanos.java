@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import java.time.DateTimeException;
 import java.time.Instant;
 
-/** Times as nanoseconds since 1970. Stateless. */
+/** Converts timestamps to epoch nanoseconds. Stateless. */
 final class EpochNanos {
     private static final long PER_SECOND = 1_000_000_000;
 
@@ -25,7 +25,7 @@ final class EpochNanos {
         }
     }
 
-    /** 0 for a time that has no such number, such as the zero of Go. */
+    /** Returns 0 for a timestamp that is out of range, such as Go's zero time. */
     static long of(long seconds, long nanos) {
         return seconds < 0 || seconds >= Long.MAX_VALUE / PER_SECOND ? 0 : seconds * PER_SECOND + nanos;
     }

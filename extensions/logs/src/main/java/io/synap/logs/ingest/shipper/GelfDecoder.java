@@ -10,10 +10,10 @@ import java.util.function.LongConsumer;
 
 /** Decodes messages of the Graylog Extended Log Format. Stateless. */
 public final class GelfDecoder {
-    /** Of one message over UDP or TCP, after it is decompressed. */
+    /** The limit on the decompressed size of one UDP or TCP message. */
     public static final int MESSAGE_BYTES_MAX = 1 << 20;
 
-    /** By the severity of syslog. */
+    /** Log levels, indexed by syslog severity. */
     private static final List<String> LEVELS =
             List.of("fatal", "fatal", "fatal", "error", "warn", "info", "info", "debug");
 
@@ -30,9 +30,9 @@ public final class GelfDecoder {
         return decode(message, _ -> {});
     }
 
-    /** @param reserveHeap is told the size of a compressed message's content before that is allocated, and can throw */
+    /** @param reserveHeap called with the decompressed size before the buffer is allocated; may throw */
     public static RawLogLine decode(byte[] message, LongConsumer reserveHeap) {
-        // The header of zlib names its method in the low bits of the first byte.
+        // A zlib header has the compression method (8, deflate) in the low four bits of the first byte.
         boolean isZlib = message.length > 0 && (message[0] & 0x0f) == 8;
         try {
             byte[] json = new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, reserveHeap).bytes();
@@ -82,7 +82,10 @@ public final class GelfDecoder {
         return severity >= 0 && severity < LEVELS.size() ? LEVELS.get(severity) : text;
     }
 
-    /** A sender over UDP cannot be told of an error, so what is no time becomes an attribute. */
+    /**
+     * Parses the timestamp. An invalid one is stored as an attribute, because errors cannot be reported to a UDP
+     * sender.
+     */
     private static long parseTimeNanos(LazyJsonValue timestamp, LogAttributeCollector attributes) {
         double seconds;
         try {

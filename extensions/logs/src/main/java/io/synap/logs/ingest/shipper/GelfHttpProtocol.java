@@ -7,7 +7,7 @@ import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
 
-/** GELF over HTTP: one message, an array of them, or several with line feeds or zeros between them. Stateless. */
+/** GELF over HTTP: one message, an array of messages, or messages separated by line feeds or NUL bytes. Stateless. */
 final class GelfHttpProtocol implements IngestProtocol {
     @Override
     public String name() {
@@ -31,7 +31,7 @@ final class GelfHttpProtocol implements IngestProtocol {
                 : IngestProtocol.reply(202, "application/json", SnakeCaseJson.write(receipt));
     }
 
-    /** Such a value can have several lines. */
+    /** Whether the body is one JSON object or array, which may span several lines. */
     private static boolean isSingleJsonValue(byte[] body) {
         try {
             int end = LazyJsonValue.first(body, 0, body.length).validateShallow().end();

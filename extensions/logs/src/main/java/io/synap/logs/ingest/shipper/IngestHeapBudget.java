@@ -4,9 +4,12 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** The heap budget of all ingest requests, a part of that for all requests. Thread-safe. */
+/** The heap budget shared by all ingest requests. It is part of the server's heap budget for requests. Thread-safe. */
 public final class IngestHeapBudget {
-    /** A request may always use this part of the budget, so that large ones do not keep out small ones. Threads are few. */
+    /**
+     * A request of up to the budget divided by this number is always admitted, so large requests cannot starve small
+     * ones. The small thread count bounds the overshoot.
+     */
     private static final int SMALL_REQUEST_DIVISOR = 64;
 
     private final long bytesMax;
@@ -21,7 +24,7 @@ public final class IngestHeapBudget {
         private final ExtensionRequest.Heap serverHeap;
         private long reservedBytes;
 
-        /** The part of it that the server knows of. */
+        /** The part of {@code reservedBytes} that is also charged to the server's budget. */
         private long serverReservedBytes;
 
         private Reservation(ExtensionRequest.Heap serverHeap) {
@@ -29,9 +32,10 @@ public final class IngestHeapBudget {
         }
 
         /**
-         * Call it before the bytes are allocated. It never waits, because the others may wait for this share.
+         * Reserves heap before an allocation. Never blocks, because requests that hold reservations could deadlock.
          *
-         * @throws SynapException BODY_TOO_LARGE if the request alone needs too much; TOO_MANY_REQUESTS if others use the heap
+         * @throws SynapException BODY_TOO_LARGE if the request alone exceeds the budget; TOO_MANY_REQUESTS if other
+         *     requests have exhausted it
          */
         public void reserve(long bytes) {
             if (reservedBytes + bytes > bytesMax) {
@@ -44,14 +48,14 @@ public final class IngestHeapBudget {
                 close();
                 throw new SynapException(
                         ErrorCode.TOO_MANY_REQUESTS,
-                        "too many large requests with lines at once (logs.heap_bytes_max); retry later");
+                        "too many concurrent large ingest requests (logs.heap_bytes_max); retry later");
             }
         }
 
         private boolean tryReserveLocally(long bytes, boolean isSmall) {
             synchronized (IngestHeapBudget.this) {
                 if (usedBytes + bytes > bytesMax && !isSmall) {
-                    // At once, so that the last of several large requests goes on.
+                    // Release under the same lock, so that the last of several competing large requests succeeds.
                     usedBytes -= reservedBytes;
                     reservedBytes = 0;
                     return false;

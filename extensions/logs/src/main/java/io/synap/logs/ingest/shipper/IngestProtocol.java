@@ -10,14 +10,14 @@ import java.util.Map;
 
 /** Another product's ingest protocol, with the responses that its clients expect. Stateless. */
 interface IngestProtocol {
-    /** The source of its lines if the request names none. */
+    /** The protocol name, which is also the default source id. */
     String name();
 
-    /** Reads the lines, commits them and answers. */
+    /** Decodes and commits the lines, and returns the response. */
     ExtensionReply.Bytes receive(ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch)
             throws IOException;
 
-    /** The answer to a request that has failed as a whole. */
+    /** Builds the error response for a request that failed as a whole. */
     default ExtensionReply.Bytes refuse(ExtensionRequest request, int status, String code, String message) {
         return reply(status, "text/plain; charset=utf-8", (message + "\n").getBytes(UTF_8));
     }

@@ -10,11 +10,11 @@ import io.synap.protocol.error.SynapException;
 import java.util.Locale;
 import java.util.Map;
 
-/** The rules for texts that all protocols share. Stateless. */
+/** Text decoding helpers shared by all ingest protocols. Stateless. */
 public final class IngestTextDecoder {
     /**
-     * Only so many bytes of a text are decoded. They give more characters than a line may have also if each is an escape of
-     * JSON, so the ingester cuts the text and counts that.
+     * The most bytes decoded per text. Even if every character is a six-byte JSON escape, the result exceeds the line
+     * limit, so the ingester truncates it and counts the truncation.
      */
     public static final int BYTES_MAX = 6 * (LogLineReader.LINE_BYTES_MAX + 4);
 
@@ -25,7 +25,10 @@ public final class IngestTextDecoder {
         return new String(bytes, from, Math.min(to - from, BYTES_MAX), UTF_8);
     }
 
-    /** A text with several lines is a complete entry. Shippers that follow files send a stack trace line by line. */
+    /**
+     * Builds a line without its trailing newline. Multi-line text counts as a complete entry; shippers that tail files
+     * send a stack trace line by line.
+     */
     static RawLogLine line(String text, String stream, long timeNanos, Map<String, String> attributes, boolean isCompleteEntry) {
         int end = text.length() - (text.endsWith("\r\n") ? 2 : text.endsWith("\n") ? 1 : 0);
         String line = text.substring(0, end);

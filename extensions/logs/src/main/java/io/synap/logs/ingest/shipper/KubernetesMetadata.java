@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Reads the object {@code kubernetes} that Fluent Bit, Fluentd, Vector and Filebeat add to a document. Stateless. */
 final class KubernetesMetadata {
-    /** Shippers can replace the dots of a label. */
+    /** The labels that name the application, in order of preference. Some shippers replace dots with underscores. */
     private static final List<String> APP_LABELS =
             List.of("app.kubernetes.io/name", "app_kubernetes_io/name", "app", "k8s-app");
 

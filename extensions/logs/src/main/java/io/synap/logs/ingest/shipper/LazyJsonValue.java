@@ -10,10 +10,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON value in an array of bytes, which is read only as far as it is used. Its methods throw MALFORMED. Immutable.
+ * A lazily parsed JSON value in a byte array. Methods throw MALFORMED. Immutable.
  *
- * <p>Jackson cannot go on after invalid UTF-8 or deep nesting, which would lose all lines of a request for one of them, and
- * it needs four times the size of a long string. This class finds the end of a value by its quotes and brackets alone.
+ * <p>Jackson cannot recover from invalid UTF-8 or deep nesting, so one bad line would fail the whole request, and it
+ * needs four times the size of a long string in heap. This class finds the end of a value from quotes and brackets
+ * alone.
  */
 public final class LazyJsonValue {
     private static final Pattern NUMBER = Pattern.compile("-?[0-9]{1,32}(\\.[0-9]{1,32})?([eE][-+]?[0-9]{1,3})?");
@@ -73,17 +74,17 @@ public final class LazyJsonValue {
         return value >= 0 && value <= ' ';
     }
 
-    /** Its name in an object; else empty. */
+    /** The member name if this value is in an object; otherwise empty. */
     public String name() {
         return name;
     }
 
-    /** The position after it. */
+    /** The offset just past this value. */
     public int end() {
         return to;
     }
 
-    /** In bytes. */
+    /** The encoded length in bytes. */
     public int length() {
         return to - from;
     }
@@ -115,7 +116,7 @@ public final class LazyJsonValue {
         return asObject()::children;
     }
 
-    /** Checks that it is an object or an array, and the syntax of what is directly in it. */
+    /** Checks that this value is an object or array, and validates the syntax of its direct children. */
     LazyJsonValue validateShallow() {
         (isArray() ? elements() : members()).forEach(child -> {});
         return this;
@@ -146,7 +147,7 @@ public final class LazyJsonValue {
         };
     }
 
-    /** The first member with this name, unless it is null. */
+    /** Returns the first non-null member with this name, or null. */
     @Nullable
     public LazyJsonValue member(String memberName) {
         for (LazyJsonValue member : members()) {
@@ -157,7 +158,7 @@ public final class LazyJsonValue {
         return null;
     }
 
-    /** The member or element after another one, or the first; null at the end. */
+    /** Returns the child after {@code previous}, the first child if {@code previous} is null, or null at the end. */
     @Nullable
     LazyJsonValue nextChild(@Nullable LazyJsonValue previous) {
         int end = to - 1;
@@ -184,7 +185,7 @@ public final class LazyJsonValue {
         return isString() ? unescape(IngestTextDecoder.decode(bytes, from + 1, to - 1)) : compact();
     }
 
-    /** A number, or a string with one. */
+    /** Parses a number or a numeric string. */
     public double doubleValue() {
         String text = text();
         if (!NUMBER.matcher(text).matches()) {
@@ -226,7 +227,7 @@ public final class LazyJsonValue {
         return IngestTextDecoder.decode(output, 0, length);
     }
 
-    /** An escape that JSON does not have stays as it is. */
+    /** Decodes JSON escape sequences. Invalid sequences are left unchanged. */
     public static String unescape(String text) {
         int escape = text.indexOf('\\');
         if (escape < 0) {

@@ -7,8 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Collects the attributes of a line. It keeps a little more than the ingester allows, so that the ingester cuts them
- * and counts that. Confined to one thread.
+ * Collects the attributes of a line. Its limits are above the ingester's, so that the ingester truncates the attributes
+ * and counts the truncation. Confined to one thread.
  */
 public final class LogAttributeCollector {
     private static final int TEXT_CHARS_MAX = LogIngester.ATTRIBUTE_CHARS_MAX + 1;
@@ -18,7 +18,7 @@ public final class LogAttributeCollector {
     private final Map<String, String> attributes = new LinkedHashMap<>();
     private int chars;
 
-    /** The first value of a name counts. An empty value is left out. */
+    /** Adds an attribute. The first value for a name wins, and empty values are ignored. */
     void put(String name, String value) {
         if (!value.isEmpty() && attributes.size() <= LogIngester.ATTRIBUTES_MAX && chars < CHARS_MAX) {
             String key = TextTruncation.truncate(name, TEXT_CHARS_MAX);
@@ -38,7 +38,7 @@ public final class LogAttributeCollector {
         others.attributes.forEach(this::put);
     }
 
-    /** Empty if it is missing. */
+    /** Returns the attribute's value, or an empty string if it is absent. */
     public String get(String name) {
         return attributes.getOrDefault(name, "");
     }
@@ -48,7 +48,7 @@ public final class LogAttributeCollector {
         return attributes;
     }
 
-    /** These attributes, and then those of the others that have further names. */
+    /** Returns these attributes, followed by the defaults that they do not override. */
     Map<String, String> withDefaults(LogAttributeCollector defaults) {
         if (attributes.isEmpty()) {
             return defaults.attributes;
@@ -57,7 +57,7 @@ public final class LogAttributeCollector {
         return attributes;
     }
 
-    /** A short name for the values of all attributes, whatever their order. */
+    /** An order-independent hash of all attribute names and values. */
     String fingerprint() {
         return fingerprint(attributes.keySet());
     }

@@ -25,12 +25,12 @@ public final class LogIngestBatch {
     private long groups;
     private long batchBytes;
 
-    /** @param index of the line in the request, from 0 */
+    /** @param index the zero-based index of the line in the request */
     public record Reason(long index, String message) {}
 
     /** @param errors why the first lines were rejected */
     record Receipt(long accepted, long rejected, long cut, List<Reason> errors) {
-        /** For a protocol that has one message for all errors. */
+        /** Summarizes the rejections, for protocols whose response has a single error message. */
         String explanation() {
             return rejected + " of " + (accepted + rejected) + " lines were rejected; the first has index "
                     + errors.getFirst().index() + ": " + errors.getFirst().message();
@@ -46,13 +46,16 @@ public final class LogIngestBatch {
         requireCapacity();
         ingester.add(line);
         if (ingester.pendingBytes() > batchBytes) {
-            // The command that appends the batches copies them.
+            // Reserve twice the size, because the append command copies the batches.
             heap.reserve(2 * (ingester.pendingBytes() - batchBytes));
             batchBytes = ingester.pendingBytes();
         }
     }
 
-    /** Adds a line, or rejects it if the reader throws a {@link SynapException}, and then returns the reason. */
+    /**
+     * Adds a line and returns null. If the reader throws a {@link SynapException}, rejects the line and returns the
+     * reason.
+     */
     @Nullable
     String read(Supplier<RawLogLine> reader) {
         RawLogLine line;
@@ -67,7 +70,7 @@ public final class LogIngestBatch {
         return null;
     }
 
-    /** Runs a reader of several lines. If it meets something unreadable, the rest of them counts as one rejected line. */
+    /** Runs a reader for a group of lines. After malformed input, the rest of the group counts as one rejected line. */
     void readGroup(Runnable reader) {
         groups++;
         requireCapacity();
@@ -97,12 +100,12 @@ public final class LogIngestBatch {
         }
     }
 
-    /** Counts lines that were cut before they were added. */
+    /** Counts lines that were truncated before they were added. */
     void countTruncated(long lines) {
         ingester.countProblem(IngestProblem.CUT, lines);
     }
 
-    /** Takes heap for the answer. */
+    /** Reserves heap for the response. */
     void reserveHeap(long bytes) {
         heap.reserve(bytes);
     }

@@ -27,10 +27,16 @@ public final class LogLineIngestCommands {
     private static final String DEFAULT_PROJECT = "default";
     private static final String RETRY_SECONDS = "1";
 
-    /** The worker commits about twice a second. A longer wait would keep the threads from other projects. */
+    /**
+     * How long a request waits for backlog capacity. The worker commits about twice a second; a longer wait would
+     * starve other projects of threads.
+     */
     private static final Duration CAPACITY_WAIT = Duration.ofSeconds(1);
 
-    /** Half of the threads. The others refuse at once, so that bodies do not pile up on the heap behind a full backlog. */
+    /**
+     * At most half of the threads wait for capacity. Further requests fail immediately, so that bodies do not pile up
+     * on the heap behind a full backlog.
+     */
     private static final int WAITERS_MAX = 8;
 
     private final LogProjectStore store;
@@ -81,7 +87,7 @@ public final class LogLineIngestCommands {
         });
     }
 
-    /** Answers a failure in the form of a protocol. */
+    /** Wraps a handler so that failures are returned in the protocol's error format. */
     public static ExtensionHandler withProtocolErrors(IngestProtocol protocol, ExtensionHandler handler) {
         return request -> {
             try {
@@ -94,7 +100,7 @@ public final class LogLineIngestCommands {
         };
     }
 
-    /** Several clients retry only after 429 and 503, so every fault of the server is one of these. */
+    /** Maps every server error to 503, because several clients retry only after 429 and 503. */
     private static ExtensionReply refuse(IngestProtocol protocol, ExtensionRequest request, SynapException error) {
         ErrorCode code = error.code();
         int status = code.httpStatus() >= 500 ? 503 : code.httpStatus();
@@ -107,7 +113,7 @@ public final class LogLineIngestCommands {
         return new ExtensionReply.Bytes(status, headers, refusal.body());
     }
 
-    /** The project of a shipper. A missing one is created, because shippers cannot do that. */
+    /** Returns the request's project and creates it if it is missing, because log shippers cannot create projects. */
     public String resolveProject(ExtensionRequest request) {
         String id = request.namedProject().isEmpty() ? DEFAULT_PROJECT : request.namedProject();
         request.caller().require(Permission.WRITE, id);

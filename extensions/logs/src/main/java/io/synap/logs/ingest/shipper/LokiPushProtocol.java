@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Loki's push API. Like Loki, it stores the good lines of a request with bad ones, and answers 400. Stateless. */
+/**
+ * Loki's push API. Like Loki, it stores the valid lines of a partly invalid request and responds with 400. Stateless.
+ */
 final class LokiPushProtocol implements IngestProtocol {
     private static final String QUOTED = "\"((?:[^\"\\\\]|\\\\.)*+)\"";
     private static final Pattern LABEL = Pattern.compile(
@@ -60,7 +62,10 @@ final class LokiPushProtocol implements IngestProtocol {
                 : refuse(request, 400, "", receipt.explanation());
     }
 
-    /** Snappy can start with a brace, but never with a copy after it, as these bytes would be. */
+    /**
+     * Detects a JSON body. A Snappy block can also start with '{', but these second bytes would be copy tags, which
+     * cannot come first.
+     */
     private static boolean isJson(String contentType, byte[] body) {
         return contentType.contains("json")
                 || (!contentType.contains("protobuf")
@@ -143,7 +148,10 @@ final class LokiPushProtocol implements IngestProtocol {
         return stream.line(line, timeNanos, metadata);
     }
 
-    /** Reads {@code {job="api", level="info"}}. Some clients do not escape quotes; what is unreadable is kept as it is. */
+    /**
+     * Parses {@code {job="api", level="info"}}. Some clients do not escape quotes, so unparsable text is kept verbatim
+     * in the attribute {@code labels}.
+     */
     private static LogAttributeCollector parseLabels(String text) {
         LogAttributeCollector labels = new LogAttributeCollector();
         String inner = text.strip();

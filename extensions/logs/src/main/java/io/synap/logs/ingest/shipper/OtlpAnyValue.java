@@ -5,13 +5,13 @@ import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.logs.parse.LogLineReader;
 
-/** OpenTelemetry's values of any type as text: arrays and maps become JSON. Stateless. */
+/** Converts an OpenTelemetry AnyValue to text. Arrays and maps become JSON. Stateless. */
 public final class OtlpAnyValue {
     private static final int DEPTH_MAX = 32;
 
     private OtlpAnyValue() {}
 
-    /** Empty if it has no value. It ends soon after the length of a line. */
+    /** Returns the value as text; empty if it is unset. Output stops shortly after the line length limit. */
     static String text(ProtobufFieldReader value) {
         while (value.next()) {
             if (value.is(1, "stringValue")) {
@@ -40,7 +40,7 @@ public final class OtlpAnyValue {
         attributes.put(key.equals("thread.name") ? "thread" : key, text);
     }
 
-    /** Writes the present field of a value; false if it is of no known type. */
+    /** Appends the current field as JSON, or returns false if its type is unknown. */
     private static boolean write(ProtobufFieldReader value, StringBuilder json, int depth) {
         if (value.is(1, "stringValue")) {
             quote(value.text(), json);

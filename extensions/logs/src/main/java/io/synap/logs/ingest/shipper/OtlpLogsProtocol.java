@@ -17,14 +17,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** The logs of OTLP/HTTP, in protobuf and JSON. A response has the encoding of its request. Stateless. */
+/** OTLP/HTTP log ingestion, in protobuf and JSON. The response uses the request's encoding. Stateless. */
 public final class OtlpLogsProtocol implements IngestProtocol {
     private static final String PROTOBUF = "application/x-protobuf";
     private static final String JSON = "application/json";
     private static final String SEVERITY_PREFIX = "SEVERITY_NUMBER_";
-    /** Each has four numbers, from 1 on. */
+    /** Each level covers four consecutive severity numbers, starting at 1. */
     private static final List<String> LEVELS = List.of("trace", "debug", "info", "warn", "error", "fatal");
-    /** The attributes that tell programs apart, and the files that a collector follows. */
+    /** The attributes that identify a stream: the emitting process, and the file that a collector tails. */
     private static final List<String> STREAM_ID_ATTRIBUTES = List.of(
             "service.name",
             "service.instance.id",
@@ -71,11 +71,11 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         LogIngestBatch.Receipt receipt = ingestBatch.commit();
         String message = receipt.rejected() > 0
                 ? receipt.explanation()
-                : receipt.cut() > 0 ? receipt.cut() + " records were too large, and are stored in part" : "";
+                : receipt.cut() > 0 ? receipt.cut() + " records were too large and were truncated" : "";
         return exportResponse(request, "rejectedLogRecords", receipt.rejected(), message);
     }
 
-    /** The message in a body, of logs or of traces. */
+    /** Returns a reader for the body of a logs or traces export request. */
     public static ProtobufFieldReader exportRequestReader(ExtensionRequest request, byte[] body) {
         if (!isJson(request) && !IngestTextDecoder.contentType(request).contains("protobuf")) {
             throw new SynapException(
@@ -90,7 +90,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         return IngestTextDecoder.contentType(request).contains("json");
     }
 
-    /** The attributes of the resource of some logs or spans. */
+    /** Reads the resource attributes of a ResourceLogs or ResourceSpans message. */
     public static LogAttributeCollector readResourceAttributes(ProtobufFieldReader group) {
         LogAttributeCollector resource = new LogAttributeCollector();
         if (group.find(1, "resource")) {
@@ -173,7 +173,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
                 isCompleteEntry);
     }
 
-    /** Empty if the severity is not specified. */
+    /** Maps a severity number or enum name to a log level; empty if the severity is unspecified. */
     private static String level(String severity) {
         if (severity.matches("[1-9]|1[0-9]|2[0-4]")) {
             return LEVELS.get((Integer.parseInt(severity) - 1) / 4);
@@ -182,12 +182,12 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         return LEVELS.stream().filter(name::startsWith).findFirst().orElse("");
     }
 
-    /** An id of zeros is no id. */
+    /** Returns an empty string for an all-zero trace or span id, which OTLP defines as invalid. */
     public static String normalizeId(String hex) {
         return hex.replace("0", "").isEmpty() ? "" : hex;
     }
 
-    /** A partial success without rejected records is a warning. */
+    /** Builds the export response. A partial success with no rejected records carries a warning. */
     public static ExtensionReply.Bytes exportResponse(
             ExtensionRequest request, String rejectedFieldName, long rejected, String message) {
         if (isJson(request)) {

@@ -8,10 +8,10 @@ public interface ProtobufFieldReader {
     /** Moves to the next field; false at the end. */
     boolean next();
 
-    /** Whether the present field is this one; the name is in camel case. */
+    /** Whether the current field has this number (binary) or camel-case name (JSON). */
     boolean is(int number, String name);
 
-    /** Moves to the next field that is this one; false at the end. */
+    /** Advances to the next field with this number or name; returns false at the end. */
     default boolean find(int number, String name) {
         while (next()) {
             if (is(number, name)) {
@@ -37,9 +37,9 @@ public interface ProtobufFieldReader {
     /** The name or the number of a value of an enumeration. */
     String enumValue();
 
-    /** Bytes that JSON has as hexadecimal digits. */
+    /** Returns a bytes field that the JSON mapping encodes as hexadecimal. */
     String hex();
 
-    /** Bytes that JSON has as Base64. */
+    /** Returns a bytes field that the JSON mapping encodes as Base64. */
     String base64();
 }

@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 
 /** Decompresses Snappy's block format: the length, then literals and copies of earlier output. Confined to one thread. */
 final class SnappyDecompressor {
-    /** A copy of three bytes makes at most 64. */
+    /** The maximum compression ratio: a three-byte copy element produces at most 64 bytes. */
     private static final int EXPANSION_MAX = 22;
     /** The length of a longer literal follows its tag. */
     private static final int SHORT_LITERAL_MAX = 60;
@@ -57,7 +57,7 @@ final class SnappyDecompressor {
             } else {
                 long distance = kind == 1 ? (tag >> 5) << 8 | readLittleEndian(1) : readLittleEndian(kind == 2 ? 2 : 4);
                 require(distance > 0 && distance <= size && length <= out.length - size);
-                // Byte by byte, because a copy can repeat what it has just written.
+                // Copy byte by byte, because source and destination can overlap.
                 for (int end = size + (int) length; size < end; size++) {
                     out[size] = out[size - (int) distance];
                 }
@@ -66,7 +66,6 @@ final class SnappyDecompressor {
         require(size == out.length);
     }
 
-    /** Little-endian. */
     private long readLittleEndian(int bytes) {
         require(bytes <= in.length - position);
         long number = 0;

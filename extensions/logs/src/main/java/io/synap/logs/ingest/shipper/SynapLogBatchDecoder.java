@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decodes Synap's own batches. The content decides between JSON and lines of text, because many senders name no type.
- * Stateless.
+ * Decodes Synap's native ingest batches. JSON or plain text is detected from the content, because many senders omit the
+ * Content-Type. Stateless.
  */
 final class SynapLogBatchDecoder {
     private static final int HEAD_BYTES = 8 << 10;
@@ -70,7 +70,10 @@ final class SynapLogBatchDecoder {
         ingestBatch.countTruncated(lines.cutLines());
     }
 
-    /** Text, UTF-16, or two lines that start with the same bracket and are not parts of one value. */
+    /**
+     * Whether the body looks line-oriented: plain text, UTF-16, or two lines that start with the same bracket and are
+     * not part of one JSON value.
+     */
     private static boolean startsAsLines(byte[] head) {
         int start = LazyJsonValue.skipBlanks(head, 0, head.length);
         if (start == head.length
@@ -85,7 +88,7 @@ final class SynapLogBatchDecoder {
     }
 
     /**
-     * Whether the body is one array or object, or several that are not one a line.
+     * Whether the body is one JSON array or object, or a sequence of them that is not NDJSON.
      *
      * @param required whether to throw if the first value is invalid
      */

@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Reassembles GELF chunks from UDP. Thread-safe. */
 final class GelfChunkAssembler {
-    /** The time and the number of chunks that GELF allows. */
+    /** The GELF specification sets this timeout and the chunk limit below. */
     static final long ASSEMBLY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int CHUNKS_MAX = 128;
     private static final short CHUNK_MAGIC = 0x1e0f;
     private static final int HEADER_BYTES = 12;
-    /** Of one listener. The oldest message gives way. */
+    /** The per-listener limit on incomplete messages. When it is reached, the oldest message is dropped. */
     private static final int INCOMPLETE_BYTES_MAX = 4 << 20;
-    /** The heap of a message beside its chunks. */
+    /** The estimated heap overhead of a message, excluding its chunks. */
     private static final int OVERHEAD_BYTES = 1 << 10;
 
     private record Key(InetAddress sender, long id) {}
@@ -44,13 +44,15 @@ final class GelfChunkAssembler {
     private final SequencedMap<Key, PartialMessage> incomplete = new LinkedHashMap<>();
     private int bytes;
 
-    /** @param problemListener is told of each message that is lost */
+    /** @param problemListener called for each dropped or rejected message */
     GelfChunkAssembler(LogSourceHeapBudget heapBudget, Consumer<IngestProblem> problemListener) {
         this.sharedByteBudget = heapBudget.partialMessageBytes;
         this.problemListener = problemListener;
     }
 
-    /** The message that this datagram is or completes; null if there is none. */
+    /**
+     * Returns an unchunked datagram as it is, the reassembled message if this chunk completes one, and null otherwise.
+     */
     synchronized byte @Nullable [] receive(InetAddress sender, byte[] datagram, long nowNanos) {
         if (datagram.length < Short.BYTES || ByteBuffer.wrap(datagram).getShort() != CHUNK_MAGIC) {
             return datagram;
@@ -92,7 +94,7 @@ final class GelfChunkAssembler {
         return assembled.toByteArray();
     }
 
-    /** Drops the messages whose time is over. */
+    /** Drops incomplete messages whose reassembly has timed out. */
     synchronized void expire(long nowNanos) {
         while (!incomplete.isEmpty() && nowNanos - incomplete.firstEntry().getValue().startNanos >= ASSEMBLY_TIMEOUT_NANOS) {
             dropOldest();

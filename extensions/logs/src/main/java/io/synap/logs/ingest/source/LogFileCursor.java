@@ -10,16 +10,16 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A position in a growing log, with checksums that identify the log under any name. Immutable.
+ * A read position in a growing log, with checksums that identify the log even after a rename. Immutable.
  *
- * @param offset of the first byte that is not read
- * @param head the checksum of the first {@link #CHECKED_BYTES} that are read
- * @param tail that of the last ones
- * @param skipping whether the offset is in a line that was cut
- * @param encoding empty if nothing is read
- * @param export the saved {@link ExportSplitter}; null for a log of lines
+ * @param offset the offset of the first unread byte
+ * @param head the checksum of the first {@link #CHECKED_BYTES} read
+ * @param tail the checksum of the last {@link #CHECKED_BYTES} read
+ * @param skipping whether the offset is inside a truncated line
+ * @param encoding the charset name; empty if nothing has been read
+ * @param export the saved {@link ExportSplitter} state; null for a line-oriented log
  */
-@SuppressWarnings("ByteBufferBackingArray") // each part starts at the start of its array
+@SuppressWarnings("ByteBufferBackingArray") // each chunk starts at index 0 of its array
 record LogFileCursor(
         long offset,
         long head,
@@ -30,43 +30,43 @@ record LogFileCursor(
     static final LogFileCursor START = new LogFileCursor(0, 0, 0, false, "", null);
     static final int CHECKED_BYTES = 512;
 
-    /** So many fit into one commit. */
+    /** The most lines per commit. */
     static final int LINES_MAX = 50_000;
 
-    /** Of one commit. The rows of an export grow by the names of their columns. */
+    /** The most export characters per commit. Rows grow when their column names are added. */
     static final int EXPORT_CHARS_MAX = 8 << 20;
 
     interface LineConsumer {
         void accept(String text, boolean isTruncated);
     }
 
-    /** Where a part must start, so that it has the bytes of {@link #tail}. */
+    /** The offset at which the next chunk must start to include the bytes that {@link #tail} covers. */
     long chunkStart() {
         return Math.max(0, offset - CHECKED_BYTES);
     }
 
-    /** Whether only zeros are read, or nothing. Such a position does not tell one log from another. */
+    /** Whether nothing or only NUL bytes have been read. Such a cursor cannot identify a log. */
     boolean isBlank() {
         int length = (int) Math.min(offset, CHECKED_BYTES);
         return head == tail && head == checksum(ByteBuffer.allocate(length), 0, length);
     }
 
-    /** Whether a log that starts with these bytes starts as this one. */
+    /** Whether the first bytes of a log match the head checksum. */
     boolean matchesHead(ByteBuffer start) {
         int length = (int) Math.min(offset, CHECKED_BYTES);
         return start.limit() >= length && checksum(start, 0, length) == head;
     }
 
-    /** @param chunkOffset the offset of the part in its log, at most {@link #chunkStart} */
+    /** @param chunkOffset the offset of the chunk in its log, at most {@link #chunkStart} */
     boolean matchesTail(ByteBuffer chunk, long chunkOffset) {
         return chunkOffset + chunk.limit() >= offset
                 && checksum(chunk, (int) (chunkStart() - chunkOffset), (int) (offset - chunkOffset)) == tail;
     }
 
     /**
-     * Reads the complete lines of a part for which {@link #matchesTail} holds, and returns the position after them.
+     * Reads the complete lines of a chunk that satisfies {@link #matchesTail}, and returns the cursor after them.
      *
-     * @param isFinal whether the log ends with this part, so that its last line needs no line feed
+     * @param isFinal whether the log ends with this chunk, so that its last line needs no line feed
      */
     LogFileCursor read(ByteBuffer chunk, long chunkOffset, boolean isFinal, LineConsumer consumer) {
         byte[] bytes = chunk.array();
@@ -117,7 +117,10 @@ record LogFileCursor(
         return chunkOffset == 0 && !skipping && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
     }
 
-    /** It stays before the closing brackets, because a writer replaces them to add an entry. */
+    /**
+     * Reads the entries of a JSON or CSV export. The cursor stops before the closing brackets, because a writer
+     * overwrites them to append an entry.
+     */
     private LogFileCursor readExport(
             ExportSplitter splitter, ByteBuffer chunk, long chunkOffset, Charset charset, LineConsumer consumer) {
         int position = splitter.offset();

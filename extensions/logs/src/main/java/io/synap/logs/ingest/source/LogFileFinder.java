@@ -29,17 +29,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds and opens the files of a source: those with its name or its pattern, and their rotated forms. Thread-safe. */
 final class LogFileFinder {
-    /** Of one source. Their positions are stored with each commit. */
+    /** The most files per source. Every commit stores the positions of all of them. */
     static final int FILES_MAX = 100;
 
     private static final Set<OpenOption> READ_NO_LINK = Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[{]");
 
-    /**
-     * A file at one moment.
-     *
-     * @param key the device and the inode
-     */
+    /** A snapshot of a file's attributes. @param key the device and the inode */
     record FileInfo(Path path, String key, long size, FileTime modified, boolean regular) {
         String name() {
             return path.getFileName().toString();
@@ -48,7 +44,7 @@ final class LogFileFinder {
 
     /** An open file. Confined to one thread at a time. */
     record OpenFile(String key, FileChannel channel, Runnable release) implements AutoCloseable {
-        /** Fewer bytes if the file ends before. */
+        /** Reads a byte range. Returns fewer bytes if the file ends earlier. */
         ByteBuffer read(long from, long to) throws IOException {
             ByteBuffer bytes =
                     ByteBuffer.allocate(Math.clamp(Math.min(to, channel.size()) - from, 0, Integer.MAX_VALUE));
@@ -64,7 +60,7 @@ final class LogFileFinder {
             return read(0, LogFileCursor.CHECKED_BYTES);
         }
 
-        /** Whether it has the bytes that were read up to this position. */
+        /** Whether this file matches the cursor's head and tail checksums. */
         boolean matches(LogFileCursor cursor) throws IOException {
             return cursor.matchesHead(readHead())
                     && cursor.matchesTail(read(cursor.chunkStart(), cursor.offset()), cursor.chunkStart());
@@ -111,7 +107,7 @@ final class LogFileFinder {
     }
 
     /**
-     * Null for a plain name.
+     * Returns the glob matcher for the file name, or null if the name has no wildcard.
      *
      * @throws IllegalArgumentException if the pattern is malformed
      */
@@ -142,7 +138,7 @@ final class LogFileFinder {
         return stat(path.resolveSibling(name));
     }
 
-    /** The file with this key in the folder of the file with this name. */
+    /** Finds a renamed file by its device and inode, in the directory of its former name. */
     List<FileInfo> findRenamed(String name, String key) throws IOException {
         return list(resolveLinks(name), any -> true, info -> info.key().equals(key));
     }
@@ -161,7 +157,7 @@ final class LogFileFinder {
                 info -> info.regular() && info.modified().toMillis() > afterMillis);
     }
 
-    /** A link's file is rotated where it is. */
+    /** Resolves symbolic links, because rotation happens in the target's directory. */
     private Path resolveLinks(String name) {
         Path file = path.resolveSibling(name);
         try {
@@ -202,7 +198,7 @@ final class LogFileFinder {
     }
 
     /**
-     * @throws NoSuchFileException if the path has another file by now
+     * @throws NoSuchFileException if the file was replaced after it was listed
      * @throws SynapException if the file is not allowed
      */
     OpenFile open(FileInfo info) throws IOException {
@@ -232,7 +228,10 @@ final class LogFileFinder {
         }
     }
 
-    /** Enters the folders one by one, so that none of them can be exchanged for a link between a check and the opening. */
+    /**
+     * Opens each directory in turn without following symbolic links, so that none can be swapped for a link after the
+     * check (TOCTOU).
+     */
     static FileChannel openWithoutLinks(Path folder, Path file) throws IOException {
         if (folder.equals(file.getParent())) {
             return FileChannel.open(file, READ_NO_LINK);

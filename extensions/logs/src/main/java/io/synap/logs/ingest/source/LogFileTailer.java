@@ -27,17 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tails a source's files across rotations. Each commit has the positions in all of them, and after any failure it
- * resumes at the stored positions. Confined to one thread at a time.
+ * Tails a source's files across rotations. Each commit stores the positions in all files, and after any failure the
+ * tailer resumes from the stored positions. Confined to one thread at a time.
  */
 final class LogFileTailer implements LogSourceReader {
-    /** A program writes to its rotated file until it opens the next one. */
+    /**
+     * How long an idle rotated file stays open. A program keeps writing to the rotated file until it reopens its log.
+     */
     static final long LINGER_MILLIS = 10_000;
 
-    /** The same while nothing has been written to the next one. */
+    /** The linger time that applies while the replacement file is still empty. */
     private static final long LINGER_MILLIS_MAX = 300_000;
 
-    /** Of how many files that gave way to newer ones the position is remembered. */
+    /** The most positions remembered for files that newer files displaced from the tailed set. */
     private static final int EVICTED_POSITIONS_MAX = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(LogFileTailer.class);
@@ -46,7 +48,7 @@ final class LogFileTailer implements LogSourceReader {
     private static final long PAUSE_MILLIS_MAX = 1_000;
     private static final short GZIP_MAGIC = 0x1f8b;
 
-    /** @param name that the file had before it was rotated */
+    /** @param name the file's name before rotation */
     record FilePosition(String name, String key, LogFileCursor cursor) {}
 
     /** @param knownMillis rotated files that have not changed after this time are not read */
@@ -77,15 +79,15 @@ final class LogFileTailer implements LogSourceReader {
     private final Semaphore readPermits;
     private final Clock clock;
     private final LongSupplier runningSourceCount;
-    /** The oldest first. */
+    /** The open files, oldest first. */
     private final List<TailedFile> files = new ArrayList<>();
     /** The positions whose files were rotated or truncated in this step. */
     private final List<FilePosition> rotatedPositions = new ArrayList<>();
-    /** The positions in files that gave way to newer ones, by name and the oldest first. They are not stored. */
+    /** The positions of files displaced by newer ones, by file name, oldest first. Not persisted. */
     private final SequencedMap<String, FilePosition> evictedPositions = new LinkedHashMap<>();
 
     private long rotationWatermarkMillis;
-    /** Null if the files are not open. */
+    /** The last committed position; null while the files are closed. */
     private @Nullable SourcePosition committed;
     /** The files' state at the last complete read; null if there is work left. */
     private @Nullable List<FileInfo> idleListing;
@@ -94,9 +96,9 @@ final class LogFileTailer implements LogSourceReader {
     private LogSourceStatus status = LogSourceStatus.RUNNING;
 
     /**
-     * Stores where a source starts, if it has no position.
+     * Opens the files, and commits the start position if none is stored.
      *
-     * @param runningSourceCount how many are running
+     * @param runningSourceCount supplies the number of running sources
      */
     LogFileTailer(
             LogFileFinder finder,
@@ -223,7 +225,7 @@ final class LogFileTailer implements LogSourceReader {
         rotationWatermarkMillis = Math.max(rotationWatermarkMillis, rotated.modified().toMillis());
     }
 
-    /** Looks for the file that has what was read up to this position: under its name, renamed, or as a copy. */
+    /** Finds the file that matches a stored position: under its original name, renamed, or as a copy. */
     private void recover(FilePosition filePosition, int index) throws IOException {
         List<FileInfo> named = finder.findByName(filePosition.name()).stream().toList();
         boolean isInPlace = tryResumeIn(
@@ -250,7 +252,10 @@ final class LogFileTailer implements LogSourceReader {
         return false;
     }
 
-    /** A file can also have been written and rotated between two steps, or while the source was stopped. */
+    /**
+     * Marks rotated files, and picks up files that were written and rotated between two polls or while the source was
+     * stopped.
+     */
     private void detectRotations(List<FileInfo> current) throws IOException {
         Set<String> keys = current.stream().map(FileInfo::key).collect(Collectors.toSet());
         for (TailedFile tailed : files) {
@@ -258,7 +263,8 @@ final class LogFileTailer implements LogSourceReader {
             if (rotated && !tailed.rotated) {
                 tailed.changedMillis = clock.millis();
             }
-            // Nothing shows that a file was copied and truncated if nothing of it was read.
+            // A copytruncate rotation is undetectable while nothing has been read from the file, so always look for
+            // copies then.
             if (!tailed.rotated && (rotated || tailed.cursor.isBlank())) {
                 rotatedPositions.add(tailed.filePosition());
             }
@@ -280,7 +286,10 @@ final class LogFileTailer implements LogSourceReader {
         rotatedPositions.clear();
     }
 
-    /** The start alone does not tell: all files of a program can start with the same title, or with a hole. */
+    /**
+     * Whether the file is a copy of a tailed file. Comparing heads is not enough: all files of a program can start with
+     * the same banner or a sparse hole.
+     */
     private boolean isCopy(OpenFile file) throws IOException {
         for (TailedFile tailed : files) {
             if (file.isPrefixOf(tailed.file) || (!tailed.cursor.isBlank() && file.matches(tailed.cursor))) {
@@ -297,9 +306,9 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /**
-     * A file that cannot be followed does not stop the others.
+     * Starts tailing a file. A failure does not stop the other files.
      *
-     * @param cursor null for a file that was there before the source
+     * @param cursor null for a file that existed before the source started
      */
     private void add(FileInfo info, @Nullable LogFileCursor cursor) {
         if (isTailed(info)) {
@@ -323,12 +332,12 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private interface CursorSelector {
-        /** Null if the file is not wanted. */
+        /** Returns the cursor to start at, or null to skip the file. */
         @Nullable
         LogFileCursor select(OpenFile file) throws IOException;
     }
 
-    /** A rotated file that may not be read must not hold up the source for ever. */
+    /** Skips a rotated file if access is denied, so that it cannot block the source forever. */
     private boolean tryTailIfAllowed(FileInfo info, int index, String name, CursorSelector selector) throws IOException {
         try {
             return tryTail(info, index, name, selector);
@@ -357,7 +366,7 @@ final class LogFileTailer implements LogSourceReader {
         return files.stream().anyMatch(tailed -> tailed.file.key().equals(info.key()));
     }
 
-    /** Reads about one part, the older files first, and returns whether there may be more. */
+    /** Reads about one chunk, older files first, and returns whether more data may be available. */
     private boolean read(LogSourceSink.Batch lines) throws IOException {
         long bytes = 0;
         long[] chars = {0};
@@ -382,17 +391,18 @@ final class LogFileTailer implements LogSourceReader {
                 chars[0] += text.length();
             });
             bytes += tailed.cursor.offset() - before.offset();
-            // A line has a byte at least, so fewer bytes have not reached the limit of lines.
+            // Each line takes at least one byte, so the byte count is an upper bound of the line count.
             if (bytes >= LogFileCursor.LINES_MAX || chars[0] >= LogFileCursor.EXPORT_CHARS_MAX) {
                 if (!tailed.rotated) {
-                    // The other files get their turn.
+                    // Round-robin: move this file behind the others.
                     files.remove(tailed);
                     files.add(tailed);
                 }
                 return true;
             }
             if (isFinal) {
-                // Its own time has passed, and a later search for rotated files must not take it for an unread one.
+                // Advance the watermark past this finished file, so that a later scan for rotated files does not treat
+                // it as unread.
                 finder.listRotated(tailed.name, rotationWatermarkMillis).stream()
                         .filter(info -> info.key().equals(tailed.file.key()))
                         .forEach(this::advanceRotationWatermark);
@@ -404,7 +414,10 @@ final class LogFileTailer implements LogSourceReader {
         return false;
     }
 
-    /** A file that still has its name was not rotated. It gave way to newer files, and can come back. */
+    /**
+     * Remembers the position of a file that still has its name. Such a file was displaced by newer files, not rotated,
+     * and can become active again.
+     */
     private void rememberIfEvicted(FilePosition filePosition) throws IOException {
         if (finder.findByName(filePosition.name())
                 .filter(info -> info.key().equals(filePosition.key()))

@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 
-/** The allowlist of log sources. A refusal is a SynapException with SOURCE_REFUSED. Immutable. */
+/**
+ * Checks log sources against the allowed ports, folders, commands and hosts. Violations throw a SynapException with
+ * SOURCE_REFUSED. Immutable.
+ */
 final class LogSourceAllowlist {
 
     private final LogAnalysisSettings settings;
@@ -43,7 +46,7 @@ final class LogSourceAllowlist {
         return port >= Integer.parseInt(bounds[0].strip()) && port <= Integer.parseInt(bounds[bounds.length - 1].strip());
     }
 
-    /** The path without links, as far as it exists. */
+    /** Resolves symbolic links in the existing part of the path, and checks that the result is in an allowed folder. */
     Path resolveAllowedFile(Path path) {
         Path realPath = resolveLinks(path);
         var _ = folderOf(realPath, path);
@@ -51,9 +54,9 @@ final class LogSourceAllowlist {
     }
 
     /**
-     * The outermost allowed folder that has a path without links.
+     * Returns the outermost allowed folder that contains the resolved path.
      *
-     * @param displayPath the name in a refusal
+     * @param displayPath the path to show in the error message
      */
     Path folderOf(Path realPath, Path displayPath) {
         return settings.allowedFolders().stream()
@@ -76,7 +79,7 @@ final class LogSourceAllowlist {
         }
     }
 
-    /** The text of the command with this name. */
+    /** Returns the configured command line with this name. */
     String command(String name) {
         String command = settings.commands().get(name);
         if (command == null) {
@@ -85,7 +88,7 @@ final class LogSourceAllowlist {
         return command;
     }
 
-    /** Those of the addresses of an allowed URL to which a source may connect. */
+    /** Filters the resolved addresses of an allowed URL to those that a source may connect to. */
     List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
         return hosts.allowedAddresses(url, resolved);
     }

@@ -111,7 +111,7 @@ public final class LogSourceCommands {
                 .put("path", source.path())
                 .put("from", source.from())
                 .put("command", source.command())
-                // A query can have a token.
+                // The query string can contain a secret token.
                 .put("url", source.url().replaceFirst("\\?.+", "?" + REDACTED))
                 .put("interval_ms", source.intervalMillis())
                 .put("state", row.status().state())

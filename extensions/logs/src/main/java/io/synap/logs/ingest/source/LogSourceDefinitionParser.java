@@ -45,7 +45,7 @@ final class LogSourceDefinitionParser {
 
     private LogSourceDefinitionParser() {}
 
-    /** @param defaultId for a request that has none */
+    /** @param defaultId the id to use if the request has none */
     static LogSourceDefinition parse(ExtensionRequest request, String defaultId, long nowMillis) {
         LogSourceType type = LogSourceType.named(request.text(TYPE))
                 .orElseThrow(() ->
@@ -90,7 +90,7 @@ final class LogSourceDefinitionParser {
         return text;
     }
 
-    /** @param choices the default first */
+    /** @param choices the allowed values; the first is the default */
     private static String choice(ExtensionRequest request, Field field, String... choices) {
         String text = request.text(field, choices[0]);
         if (!List.of(choices).contains(text)) {

@@ -13,13 +13,13 @@ final class LogSourceHeapBudget {
     /** Bytes for long messages that have not arrived completely. */
     final Semaphore partialMessageBytes = new Semaphore(PARTIAL_MESSAGE_BYTES_MAX);
 
-    /** For the sources that hold a part of a file. */
+    /** Limits how many sources hold a file chunk in memory at once. */
     final Semaphore fileReadPermits = new Semaphore(4, true);
 
-    /** For the sources that wait for an answer over HTTP, or hold one. */
+    /** Limits how many sources await or hold an HTTP response at once. */
     final Semaphore httpRequestPermits = new Semaphore(8, true);
 
-    /** The open line buffers. */
+    /** The number of open line buffers. */
     final AtomicInteger openBuffers = new AtomicInteger();
 
     /** The share of one buffer, so that a project whose worker is behind does not hold up the others. */

@@ -5,13 +5,13 @@ import java.io.IOException;
 /** Reads a running source. Confined to one thread at a time. */
 interface LogSourceReader extends AutoCloseable {
     /**
-     * Commits what there is to read. After a failure it is called again later.
+     * Reads and commits the available lines. The runner retries after a failure.
      *
      * @return the milliseconds until the next step
      */
     long step() throws IOException;
 
-    /** After a step without a failure. */
+    /** The status after a successful step. */
     default LogSourceStatus status() {
         return LogSourceStatus.RUNNING;
     }

@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A source from its start to its stop, on a virtual thread. It retries what fails. Thread-safe. */
+/**
+ * Runs one source on a virtual thread until it is stopped, and retries failures with exponential backoff. Thread-safe.
+ */
 final class LogSourceRunner {
     private static final Logger LOG = LoggerFactory.getLogger(LogSourceRunner.class);
     private static final long BACKOFF_MILLIS_MIN = 1_000;
@@ -33,7 +35,7 @@ final class LogSourceRunner {
     private final CountDownLatch ended = new CountDownLatch(1);
     private volatile LogSourceStatus status = LogSourceStatus.STOPPED;
 
-    // Confined to the thread, once that is started.
+    // Confined to the runner's thread after {@link #start}.
     private @Nullable LogSourceReader reader;
     private int retries;
     private long retryNanos;
@@ -44,7 +46,7 @@ final class LogSourceRunner {
         this.opener = opener;
     }
 
-    /** The thread does it if the caller has not. */
+    /** Opens the reader if necessary. The runner's thread calls this if the creator has not. */
     LogSourceReader open() throws IOException {
         if (reader == null) {
             reader = opener.open(source, this::isStopped);
@@ -69,7 +71,7 @@ final class LogSourceRunner {
         return stopRequested.getCount() == 0;
     }
 
-    /** Whether it has ended at this value of {@link System#nanoTime}, or before. */
+    /** Waits until the runner ends or the {@link System#nanoTime} deadline passes, and returns whether it has ended. */
     boolean awaitEnd(long deadlineNanos) {
         return await(ended, deadlineNanos - System.nanoTime());
     }

@@ -6,7 +6,7 @@ import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 
-/** A source's project, as the sink for its lines and its position. Its methods wait for the server. Thread-safe. */
+/** Stores a source's lines and read position in its project. Methods block. Thread-safe. */
 interface LogSourceSink {
     /** Lines that are committed atomically. Confined to one thread. */
     interface Batch {
@@ -16,7 +16,10 @@ interface LogSourceSink {
 
         boolean isBacklogFull();
 
-        /** After a failure the lines may be stored or not, which {@link LogSourceSink#position} tells. */
+        /**
+         * Commits the lines with the position. After a failure the outcome is unknown; {@link LogSourceSink#position}
+         * shows whether they were stored.
+         */
         void commit(String position);
 
         /** Repeats a commit that has failed and was not stored. */
@@ -25,11 +28,11 @@ interface LogSourceSink {
 
     Batch newBatch();
 
-    /** That of the last commit; empty if there was none. */
+    /** The last committed position; empty if nothing has been committed. */
     String position();
 
     static LogSourceSink of(LogProjectStore store, LogSourceDefinition source) {
-        // A deleted source with the same id can have left its position.
+        // The prefix keeps a source from inheriting the position of a deleted source with the same id.
         String positionPrefix = source.createdMillis() + ":";
         return new LogSourceSink() {
             @Override
@@ -45,7 +48,7 @@ interface LogSourceSink {
         };
     }
 
-    /** @param positionPrefix of its positions */
+    /** @param positionPrefix prepended to each committed position */
     record IngesterBatch(LogIngester ingester, String positionPrefix) implements Batch {
         @Override
         public void add(RawLogLine line) {

@@ -17,7 +17,7 @@ record LogSourceStatus(String state, String reason, int retries, long retryMilli
     static final LogSourceStatus RUNNING = running("");
     static final LogSourceStatus STOPPED = stopped("");
     static final LogSourceStatus BACKLOG_FULL =
-            running("it waits, because the project has more unprocessed lines than logs.backlog_bytes_max"
+            running("paused, because the project has more unprocessed lines than logs.backlog_bytes_max"
                     + " or its share of logs.stored_bytes_max allows");
 
     static LogSourceStatus running(String reason) {

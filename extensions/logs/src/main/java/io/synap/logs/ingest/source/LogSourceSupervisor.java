@@ -33,7 +33,10 @@ public final class LogSourceSupervisor {
     private final LogSourceTransport transport;
     private final LogSourceAllowlist allowlist;
     private final LogSourceHeapBudget heapBudget = new LogSourceHeapBudget();
-    /** By project and id. Changed under the lock. A stopped run stays here until it has ended. */
+    /**
+     * The runners, keyed by project and source id. Modified under the lock. A stopped runner stays here until its
+     * thread ends.
+     */
     private final NavigableMap<String, LogSourceRunner> runners = new ConcurrentSkipListMap<>();
 
     private boolean started;
@@ -75,7 +78,7 @@ public final class LogSourceSupervisor {
         stopAndAwait(unwanted);
     }
 
-    /** It replaces a source that is deleted softly. */
+    /** Creates a source, replacing a soft-deleted source with the same id. */
     synchronized void create(LogSourceDefinition source) {
         if (metadata.find(LogSourceDefinition.KIND, source.project(), source.id())
                 .filter(found -> found.deletedMillis() == 0)
@@ -85,7 +88,7 @@ public final class LogSourceSupervisor {
         enable(source);
     }
 
-    /** Starts a source that is stopped or deleted softly, and retries a failing one at once. */
+    /** Starts a stopped or soft-deleted source, or retries a failing source immediately. */
     synchronized LogSourceDefinition start(String project, String id) {
         LogSourceDefinition source = find(project, id);
         if (source.enabled() && status(source).isRunning()) {
@@ -112,11 +115,7 @@ public final class LogSourceSupervisor {
         return deleted;
     }
 
-    /**
-     * Also one that is deleted softly.
-     *
-     * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
-     */
+    /** Returns a source, even if it is soft-deleted. @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND */
     LogSourceDefinition find(String project, String id) {
         return metadata.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
     }
@@ -155,7 +154,8 @@ public final class LogSourceSupervisor {
         } catch (IOException e) {
             throw new SynapException(ErrorCode.SOURCE_REFUSED, LogSourceStatus.reasonOf(e));
         } finally {
-            // A failing source goes on retrying, and a write with an unknown outcome can have stored this one.
+            // Reconcile after errors too: a failing source must keep retrying, and a write with an unknown outcome may
+            // have stored this source.
             reconcile(source.project());
         }
     }
@@ -236,7 +236,7 @@ public final class LogSourceSupervisor {
         allowlist.check(source);
         LogSourceSink sink = LogSourceSink.of(store, source);
         return switch (LogSourceType.named(source.type())
-                .orElseThrow(() -> new IOException("this version does not know the type"))) {
+                .orElseThrow(() -> new IOException("this version does not support the source type"))) {
             case SYSLOG, GELF ->
                 new SyslogGelfListener(
                         source,

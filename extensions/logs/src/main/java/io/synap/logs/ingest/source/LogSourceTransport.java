@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** The sockets of sources, which the server provides. Thread-safe. */
+/** Network I/O for log sources, provided by the server. Thread-safe. */
 public interface LogSourceTransport {
     /** An open port. */
     interface Port extends AutoCloseable {
@@ -24,11 +24,11 @@ public interface LogSourceTransport {
     }
 
     /**
-     * The answer to a GET.
+     * The response to a GET.
      *
-     * @param headers with names in lower case
-     * @param body the part that was asked for, from the start of an array; empty unless the status is 200 or 206
-     * @param more whether the body goes on after that part
+     * @param headers keyed by lower-case name
+     * @param body the requested range, at index 0 of its backing array; empty unless the status is 200 or 206
+     * @param more whether the body continues after that range
      */
     record Response(int status, Map<String, String> headers, ByteBuffer body, boolean more) {}
 
@@ -38,7 +38,7 @@ public interface LogSourceTransport {
     /** @param receiver gets the sender and the bytes of each datagram, on one thread */
     Port listenUdp(String host, int port, BiConsumer<InetAddress, byte[]> receiver) throws IOException;
 
-    /** The addresses of the host of a URL. None if only the proxy for HTTPS can resolve it. */
+    /** Resolves the URL's host. Returns an empty list if only the HTTPS proxy can resolve it. */
     List<InetAddress> resolve(URI url) throws IOException;
 
     /**
@@ -51,10 +51,10 @@ public interface LogSourceTransport {
             URI url, List<InetAddress> addresses, Map<String, String> headers, long from, int bytesMax);
 
     /**
-     * Counts a file that stays open among the connections of the process.
+     * Reserves a file descriptor from the budget shared with the process's connections.
      *
-     * @return ends that
-     * @throws IOException if the limit of open files is reached
+     * @return a callback that releases the reservation
+     * @throws IOException if the open file limit is reached
      */
     Runnable reserveFile() throws IOException;
 }

@@ -14,7 +14,7 @@ enum LogSourceType implements LowerCaseEnum {
     COMMAND(32, "command", "interval_ms"),
     HTTP(1_000, "url", "headers", "interval_ms");
 
-    /** Over all projects; stopped sources do not count. */
+    /** The limit on started sources of this type across all projects. */
     final int startedMax;
 
     private final String arguments;

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Polls a URL, and commits the lines that the answers before did not have. Confined to one thread at a time. */
+/** Polls a URL and commits the lines that earlier responses did not contain. Confined to one thread at a time. */
 final class LogUrlPoller implements LogSourceReader {
     static final int CHUNK_BYTES = 2 << 20;
 
@@ -38,9 +38,9 @@ final class LogUrlPoller implements LogSourceReader {
 
     /**
      * @param recent the hashes of the last lines
-     * @param conditions headers that ask for an answer only if it has changed
-     * @param first the hashes of the first entries of an export; empty or null for a log of lines
-     * @param skipsRest whether the entries up to the end of the response are stored already
+     * @param conditions the conditional request headers for the next poll
+     * @param first the hashes of the first entries of an export; empty or null for a line-oriented log
+     * @param skipsRest whether the remaining entries of the response are already stored
      */
     record Position(
             LogFileCursor cursor,
@@ -56,9 +56,9 @@ final class LogUrlPoller implements LogSourceReader {
     private final LogSourceSink sink;
     private final Semaphore requestPermits;
     private final BooleanSupplier isStopped;
-    /** Null if it must be read from the project. */
+    /** The cached position; null if it must be reloaded from the sink. */
     private @Nullable Position position;
-    /** The length of the answer before. */
+    /** The length of the previous response. */
     private long previousLength = -1;
 
     private LogSourceStatus status = LogSourceStatus.RUNNING;
@@ -98,7 +98,7 @@ final class LogUrlPoller implements LogSourceReader {
     private boolean poll(List<InetAddress> addresses) throws IOException {
         Position previous = position == null ? loadPosition() : position;
         position = previous;
-        // A short answer is read whole: a server that forgets what it has sent must not be asked twice.
+        // Fetch a short log in full: a server that discards lines after sending them must not be asked twice.
         long chunkOffset =
                 previous.cursor().offset() < CHUNK_BYTES / 2 ? 0 : previous.cursor().chunkStart();
         Map<String, String> headers = new HashMap<>(source.headers());
@@ -112,7 +112,7 @@ final class LogUrlPoller implements LogSourceReader {
                     + (response.status() / 100 == 3 ? ", and redirects are not followed" : ""));
         }
         if (!response.headers().getOrDefault("content-encoding", "identity").equalsIgnoreCase("identity")) {
-            throw new IOException("the answer is compressed, although the request did not allow that");
+            throw new IOException("the response is compressed, although the request did not allow that");
         }
         ByteBuffer chunk = response.body();
         boolean continues = previous.cursor().matchesTail(chunk, chunkOffset)
@@ -130,7 +130,7 @@ final class LogUrlPoller implements LogSourceReader {
         return response.headers().containsKey("last-modified");
     }
 
-    /** "count 12" does not continue "count 1". */
+    /** Whether the cursor is on an entry boundary, so that "count 12" is not taken as a continuation of "count 1". */
     private static boolean isBetweenEntries(ByteBuffer chunk, long chunkOffset, LogFileCursor cursor) {
         long index = cursor.offset() - chunkOffset;
         return index == 0
@@ -143,7 +143,7 @@ final class LogUrlPoller implements LogSourceReader {
     private void commit(LogSourceTransport.Response response, long chunkOffset, LogFileCursor start, Position previous) {
         ByteBuffer chunk = response.body();
         long length = chunkOffset + chunk.limit();
-        // The last line of a file can be half written, so it waits for one more answer.
+        // A file's last line may be partly written, so hold it back until the next response has the same length.
         boolean isFinal = !response.more() && (!isFile(response) || length == previousLength);
         previousLength = length;
         List<Integer> entries = start.offset() == 0 ? exportHashes(chunk, isFinal) : List.of();
@@ -188,7 +188,9 @@ final class LogUrlPoller implements LogSourceReader {
         }
     }
 
-    /** Of the first {@link LogFileCursor#LINES_MAX} entries; none for a log of lines. */
+    /**
+     * Returns the hashes of an export's first {@link LogFileCursor#LINES_MAX} entries; empty for a line-oriented log.
+     */
     private static List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
         List<Integer> hashes = new ArrayList<>();
         LogFileCursor end = LogFileCursor.START.read(chunk, 0, isFinal, (text, _) -> {
@@ -245,7 +247,7 @@ final class LogUrlPoller implements LogSourceReader {
         if (!etag.isEmpty() && etag.length() <= VALIDATOR_CHARS_MAX) {
             return Map.of("if-none-match", etag);
         }
-        // The time has whole seconds, so a file can change again within the second of the answer.
+        // Last-Modified has one-second resolution, so it is unusable if the response was sent in that same second.
         boolean isPast = !response.headers().getOrDefault("date", modified).equals(modified);
         return isPast && !modified.isEmpty() && modified.length() <= VALIDATOR_CHARS_MAX
                 ? Map.of("if-modified-since", modified)
@@ -259,7 +261,7 @@ final class LogUrlPoller implements LogSourceReader {
                 : SnakeCaseJson.read(text.getBytes(UTF_8), Position.class);
     }
 
-    /** Null if the source is stopped meanwhile. */
+    /** Waits for the response. Returns null if the source is stopped first. */
     private LogSourceTransport.@Nullable Response await(CompletableFuture<LogSourceTransport.Response> pendingResponse)
             throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RESPONSE_TIMEOUT_SECONDS);
@@ -276,7 +278,7 @@ final class LogUrlPoller implements LogSourceReader {
             throw new IOException("the server has not answered completely within " + RESPONSE_TIMEOUT_SECONDS + " seconds");
         } catch (ExecutionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            // A failure of TLS names the fault of the certificate only in its cause.
+            // A TLS exception describes the certificate problem only in its cause.
             throw new IOException(
                     LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), e);
         } catch (InterruptedException e) {
@@ -294,6 +296,6 @@ final class LogUrlPoller implements LogSourceReader {
 
     @Override
     public void close() {
-        // It holds nothing between two steps.
+        // No resources are held between steps.
     }
 }

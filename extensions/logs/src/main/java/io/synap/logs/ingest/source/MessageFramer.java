@@ -39,7 +39,7 @@ final class MessageFramer {
 
     private static final Logger LOG = LoggerFactory.getLogger(MessageFramer.class);
     private static final int READ_BYTES = 8 << 10;
-    /** A longer message needs shared memory, and is cut if there is none. */
+    /** A longer message draws on the shared byte budget, and is truncated if that is exhausted. */
     static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
     private static final int COUNT_DIGITS_MAX = 9;
@@ -62,7 +62,7 @@ final class MessageFramer {
         this.sharedByteBudget = heapBudget.partialMessageBytes;
     }
 
-    /** Reads the stream to its end. A message that is unfinished then counts too. */
+    /** Reads the stream to its end. An unterminated last message is delivered too. */
     static void read(InputStream in, Framing framing, LogSourceHeapBudget heapBudget, Receiver receiver) {
         MessageFramer framer = new MessageFramer(in, framing, heapBudget);
         while (framer.peek() >= 0) {
@@ -99,7 +99,10 @@ final class MessageFramer {
         }
     }
 
-    /** 0 if the message has none; a number that no priority follows is text. */
+    /**
+     * Reads the RFC 6587 length prefix, or returns 0 if there is none. A number that is not followed by a syslog
+     * priority is message text.
+     */
     private int readOctetCount() {
         int count = 0;
         while (length < COUNT_DIGITS_MAX && peek() >= '0' && peek() <= '9') {

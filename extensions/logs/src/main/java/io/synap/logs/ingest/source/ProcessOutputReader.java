@@ -24,12 +24,12 @@ import org.slf4j.LoggerFactory;
 final class ProcessOutputReader implements LogSourceReader {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessOutputReader.class);
     private static final long STOP_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
-    /** The other variables of the server can be secrets. */
+    /** The environment variables that the command inherits. The server's other variables can hold secrets. */
     private static final Pattern INHERITED_VARIABLES = Pattern.compile("PATH|HOME|USER|LOGNAME|LANG|LC_\\w+|TZ|TMPDIR");
 
     /**
-     * Runs the command in $1, and ends its process group when it exits or when the standard input is closed. The system
-     * closes that also if the server is killed. The group exists only if setsid has made it.
+     * Runs the command in $1, and kills its process group when it exits or stdin closes. The OS also closes stdin if
+     * the server is killed. The process group exists only if setsid created it.
      */
     private static final String WRAPPER_SCRIPT = """
         exec 3<&0 4>&1 5>&2 </dev/null >/dev/null 2>&1
@@ -52,7 +52,7 @@ final class ProcessOutputReader implements LogSourceReader {
     private @Nullable Process process;
     private List<Thread> readers = List.of();
 
-    /** @param intervalMillis between the end of a run and the next one; 0 if the command should not end */
+    /** @param intervalMillis the delay between runs; 0 if the command is expected to run forever */
     ProcessOutputReader(String command, long intervalMillis, LogSourceHeapBudget heapBudget, UncommittedLineBuffer lineBuffer) {
         this.command = command;
         this.intervalMillis = intervalMillis;
@@ -90,7 +90,7 @@ final class ProcessOutputReader implements LogSourceReader {
         return started;
     }
 
-    /** A virtual thread would occupy its carrier while it waits for a pipe. */
+    /** Uses a platform thread, because a virtual thread would pin its carrier while blocked on a pipe. */
     private Thread startReader(String stream, InputStream pipe) {
         Map<String, String> attributes = Map.of("log.iostream", stream);
         return Thread.ofPlatform()
@@ -117,9 +117,9 @@ final class ProcessOutputReader implements LogSourceReader {
         });
     }
 
-    /** The command has a moment to write its last lines. */
+    /** Terminates the command, with a grace period for its last output. */
     private void terminate(Process running) {
-        // Also those that have left the group, and on a system without setsid.
+        // Signal each descendant, to cover processes that left the group and systems without setsid.
         List<ProcessHandle> processes = Stream.concat(Stream.of(running.toHandle()), running.descendants())
                 .toList();
         processes.forEach(ProcessHandle::destroy);

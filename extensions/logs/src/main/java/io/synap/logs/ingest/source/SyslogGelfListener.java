@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives syslog or GELF on a port. Its receivers run on the threads of the {@link LogSourceTransport}. */
 final class SyslogGelfListener implements LogSourceReader {
-    /** The rsyslog escapes for tab, line feed and carriage return. "ticket #0123" is none of them. */
+    /** Matches rsyslog's octal escapes for tab, line feed and carriage return, but not text such as "ticket #0123". */
     private static final Pattern ESCAPED = Pattern.compile("(?<! )#(01[125])|#(01[125])(?!\\d)");
 
     private final LogSourceHeapBudget heapBudget;
@@ -69,7 +69,10 @@ final class SyslogGelfListener implements LogSourceReader {
                 });
     }
 
-    /** A connection keeps its message while it waits for the buffer, so a decompressed one counts as unfinished. */
+    /**
+     * Buffers a message. A connection holds its message while blocked on the buffer, so decompressed bytes are charged
+     * to the partial-message budget.
+     */
     private void bufferTcpMessage(byte[] bytes, int length) {
         int[] acquired = {0};
         LongConsumer reserveHeap = size -> {

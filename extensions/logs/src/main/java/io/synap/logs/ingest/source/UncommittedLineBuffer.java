@@ -20,11 +20,11 @@ import org.slf4j.LoggerFactory;
 final class UncommittedLineBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(UncommittedLineBuffer.class);
     private static final long LINGER_MILLIS = 40;
-    /** The pause grows to this while nothing arrives. */
+    /** The flush interval grows to this limit while the source is idle. */
     private static final long IDLE_MILLIS_MAX = 200;
 
     private static final long BACKLOG_PAUSE_MILLIS = 200;
-    /** The heap of a line or an attribute beside its text. */
+    /** The estimated heap overhead of a line or attribute, excluding its text. */
     private static final int OVERHEAD_BYTES = 128;
 
     private final LogSourceSink sink;
@@ -35,14 +35,14 @@ final class UncommittedLineBuffer {
     // Guarded by this.
     private List<RawLogLine> buffered = new ArrayList<>();
     private final Map<IngestProblem, Long> problems = new EnumMap<>(IngestProblem.class);
-    /** Also of the lines that are being committed. */
+    /** The size of the buffered and in-flight lines. */
     private long bytes;
 
     private boolean closing;
 
-    // Confined to the thread that delivers.
+    // Confined to the flushing thread.
     private LogSourceSink.@Nullable Batch currentBatch;
-    /** Whether the commit of {@link #currentBatch} has failed, so that it may be stored or not. */
+    /** Whether the commit of {@link #currentBatch} failed with an unknown outcome. */
     private boolean isOutcomeUnknown;
 
     private long idleMillis = LINGER_MILLIS;
@@ -58,7 +58,9 @@ final class UncommittedLineBuffer {
         heapBudget.openBuffers.incrementAndGet();
     }
 
-    /** Waits while the buffer is full. While it closes, it takes twice as much and drops the rest. */
+    /**
+     * Adds a line, blocking while the buffer is full. During close, accepts up to twice the limit and drops the rest.
+     */
     synchronized void put(RawLogLine line) {
         try {
             while (isFull() && !closing) {
@@ -100,9 +102,9 @@ final class UncommittedLineBuffer {
     }
 
     /**
-     * Commits the lines, unless the backlog is full. After a failure they stay here.
+     * Commits the lines, unless the backlog is full. After a failure they stay buffered.
      *
-     * @return the milliseconds until it should be called again
+     * @return the milliseconds until the next flush is due
      */
     long flush() {
         if (isOutcomeUnknown && currentBatch != null) {
@@ -139,7 +141,7 @@ final class UncommittedLineBuffer {
         return isBusy ? 0 : LINGER_MILLIS;
     }
 
-    /** It tells this commit from all others. */
+    /** A unique id of the current commit. It is stored as the position, which makes retries idempotent. */
     private String commitId() {
         return instanceId + "-" + commitCount;
     }
@@ -158,9 +160,9 @@ final class UncommittedLineBuffer {
     }
 
     /**
-     * Commits the last lines.
+     * Commits the remaining lines.
      *
-     * @param stopProducers returns when no thread adds lines; these no longer wait for room
+     * @param stopProducers returns once all producer threads have stopped; they no longer block on a full buffer
      */
     void close(Runnable stopProducers) {
         synchronized (this) {

@@ -60,10 +60,10 @@ public final class FileUploadCommands {
     private final ProjectMetadataStore metadata;
     private final MalwareScanner scanner;
     private final BooleanSupplier isPrimary;
-    /** By the id of the file. It changes together with the metadata store. */
+    /** The running uploads by file id. Updated together with the metadata store. */
     private final Map<String, LogFileUpload> activeUploads = new ConcurrentHashMap<>();
 
-    /** @param isPrimary whether all uploads that run are those of this server */
+    /** @param isPrimary whether this server is the primary, and therefore runs all active uploads */
     public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
         this.store = store;
         this.metadata = store.metadata();
@@ -114,7 +114,7 @@ public final class FileUploadCommands {
         }
     }
 
-    /** @param uploads gets each one that begins */
+    /** @param uploads receives each upload as it starts */
     private List<UploadedFileMetadata> receiveAll(
             ExtensionRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads) throws IOException {
         List<UploadedFileMetadata> files = new ArrayList<>();
@@ -133,17 +133,20 @@ public final class FileUploadCommands {
         return files;
     }
 
-    /** Clients repeat a request after an error that says that nothing has happened. That would double the lines that are kept. */
+    /**
+     * Adds the stored line counts to an error and makes it non-retryable, because a client retry would duplicate those
+     * lines.
+     */
     private static SynapException withStoredLineCounts(SynapException error, List<LogFileUpload> uploads) {
-        String kept = uploads.stream()
+        String storedCounts = uploads.stream()
                 .filter(upload -> upload.lines() > 0)
                 .map(upload -> upload.lines() + " lines are kept as " + upload.file().id())
                 .collect(Collectors.joining(", "));
-        return kept.isEmpty()
+        return storedCounts.isEmpty()
                 ? error
                 : new SynapException(
                         error.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : error.code(),
-                        error.getMessage() + " (" + kept + ")");
+                        error.getMessage() + " (" + storedCounts + ")");
     }
 
     private static SynapException unreadable(IOException cause) {
@@ -186,7 +189,7 @@ public final class FileUploadCommands {
         return file;
     }
 
-    /** Without the folder that some clients send. */
+    /** Validates the file name and strips the directory that some clients send. */
     private static String baseName(String path) {
         String name = path.substring(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1);
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
@@ -215,7 +218,7 @@ public final class FileUploadCommands {
     private RuntimeException recordFailure(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {
         boolean hasUserMessage = cause instanceof SynapException || cause instanceof SynapClientException;
         String errorMessage = hasUserMessage ? String.valueOf(cause.getMessage()) : "internal error";
-        // What has never been a log leaves no file, and neither does each attempt at a full backlog.
+        // Keep no metadata for content that is not a log, or for an attempt rejected by backpressure.
         boolean discardsFile = upload.lines() == 0
                 && cause instanceof SynapException refusal
                 && Set.of(ErrorCode.UNSUPPORTED_MEDIA_TYPE, ErrorCode.INVALID_ARGUMENT, ErrorCode.TOO_MANY_REQUESTS)
@@ -223,7 +226,7 @@ public final class FileUploadCommands {
         try {
             notifyCompleted(request, finish(upload, errorMessage, !discardsFile));
         } catch (SynapClientException e) {
-            // The file has no end and does not run, so it is shown as failed.
+            // A file with no end time and no active upload is reported as failed anyway.
             LOG.warn(
                     "the failure of the upload {} cannot be stored: {}",
                     upload.file().id(),
@@ -285,7 +288,7 @@ public final class FileUploadCommands {
 
     private List<UploadedFileStatus> statuses(LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
         Map<String, LogFileUpload> uploads = new HashMap<>();
-        // Atomic, or an upload that ends meanwhile would seem to have broken off.
+        // Read both atomically, or an upload that finishes in between would appear aborted.
         List<UploadedFileMetadata> files = metadata.exclusively(() -> {
             uploads.putAll(activeUploads);
             return stored.get();
@@ -316,7 +319,7 @@ public final class FileUploadCommands {
             return file.id();
         });
         Optional.ofNullable(activeUploads.get(id)).ifPresent(LogFileUpload::cancel);
-        // The item hides the records until the worker has removed them.
+        // The soft-deleted metadata entry hides the records until the worker has purged them.
         boolean removed = hard && rooms.sendControlMessage(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
         if (removed) {
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);

@@ -10,19 +10,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts the bytes of a stream, and throws BODY_TOO_LARGE at a limit. One thread reads; any thread may ask for the count. */
 final class LimitedInputStream extends InputStream {
-    /** Logs are compressed to about a tenth. A file of nothing but line ends reaches a thousandth, and would occupy the worker. */
+    /**
+     * The maximum compression ratio. Logs reach about 10; a file of only newlines reaches 1000 and would tie up the
+     * worker.
+     */
     private static final int EXPANSION_MAX = 250;
 
+    /** Up to this decompressed size, any compression ratio is allowed. */
     private static final long ANY_EXPANSION_BYTES = 64 << 20;
 
     private final InputStream in;
-    /** The input of {@link #in}. */
+    /** The compressed stream that {@link #in} reads; null without compression. */
     private final @Nullable LimitedInputStream compressed;
 
     private final long bytesMax;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** It does not close the stream. */
+    /** Wraps a stream. Closing the wrapper leaves that stream open. */
     LimitedInputStream(InputStream in, long bytesMax) {
         this(in, null, bytesMax);
     }

@@ -13,14 +13,17 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Puts the lines of one file into the input of its project while they arrive. One thread runs it; others watch or cancel it. */
+/**
+ * Streams the lines of one uploaded file into its project's input room. One thread runs the upload; other threads may
+ * observe or cancel it.
+ */
 final class LogFileUpload {
     /** The timeout for waiting on a full backlog. */
     private static final Duration CAPACITY_WAIT = Duration.ofSeconds(60);
-    /** The same before its first line, when the client can still repeat it. */
+    /** The backlog timeout before the first line, while the client can still retry safely. */
     private static final Duration INITIAL_CAPACITY_WAIT = Duration.ofSeconds(1);
 
-    /** Batches are appended when there are this many, or after this time. */
+    /** Batches are appended when this many are pending, or after {@link #FLUSH_NANOS}. */
     private static final int FLUSH_BATCHES = 8;
 
     private static final int REFUSALS_MAX = 100;
@@ -55,7 +58,7 @@ final class LogFileUpload {
         return appendedLines;
     }
 
-    /** Only for the thread that runs it. */
+    /** The input offset of the last batch. Call only from the uploading thread. */
     long lastOffset() {
         return lastOffset;
     }
@@ -65,9 +68,9 @@ final class LogFileUpload {
         isCancelled = true;
     }
 
-    /** Returns when all lines are on disk. If the file breaks off, the lines so far are kept. */
+    /** Returns when all lines are durable. If the upload is aborted, the lines received so far are kept. */
     void run(MalwareScanner scanner) throws IOException {
-        // A small file has no later check.
+        // Check capacity up front, because a small file never reaches the per-flush check.
         ingester.requireCapacity(INITIAL_CAPACITY_WAIT);
         if (!scanner.isConfigured()) {
             ingest(body);
@@ -84,8 +87,8 @@ final class LogFileUpload {
         try (UploadedLogText text = new UploadedLogText(content, bytesMax)) {
             read(text.lines());
         } catch (IOException | SynapException e) {
-            // Not after a failed append: its outcome can be unknown, and a second one would double the lines.
-            // An interrupted thread cannot wait for the disk.
+            // Commit the lines read so far, except after a failed append, whose outcome can be unknown, so a retry
+            // could duplicate lines. An interrupted thread cannot wait for the disk.
             if (addedLines > 0 && !Thread.currentThread().isInterrupted()) {
                 appendWithRetry(this::commit);
             }
@@ -94,7 +97,10 @@ final class LogFileUpload {
         appendWithRetry(this::commit);
     }
 
-    /** Other senders can fill the backlogs between the check and the append. That refusal stores nothing. */
+    /**
+     * Retries on backpressure, because other senders can fill the backlogs between the check and the append. A rejected
+     * append stores nothing.
+     */
     private void appendWithRetry(Runnable append) {
         for (int refusals = 0; refusals < REFUSALS_MAX; refusals++) {
             if (StorageCalls.runIgnoring(ErrorCode.TOO_MANY_REQUESTS, append)) {
@@ -123,7 +129,7 @@ final class LogFileUpload {
         }
     }
 
-    /** The last line has started a batch, and stays behind. */
+    /** Appends the complete batches. The last line has opened the next batch and stays pending. */
     private synchronized void flush() {
         requireNotCancelled();
         ingester.flush();

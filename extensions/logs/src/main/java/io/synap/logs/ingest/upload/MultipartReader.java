@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the files of a body of the type multipart/form-data while it arrives. As a stream it is the content of the present
- * file. Confined to one thread.
+ * A streaming multipart/form-data reader. As an InputStream it yields the content of the current file. Confined to one
+ * thread.
  */
 final class MultipartReader extends InputStream {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -47,7 +47,7 @@ final class MultipartReader extends InputStream {
         }
         in = body;
         delimiter = ("\r\n--" + Objects.requireNonNullElse(boundary.group(1), boundary.group(2))).getBytes(ISO_8859_1);
-        // The first delimiter has no line before it.
+        // Prepend CRLF, which the first delimiter lacks.
         buffer[limit++] = '\r';
         buffer[limit++] = '\n';
     }
@@ -120,7 +120,7 @@ final class MultipartReader extends InputStream {
         return count;
     }
 
-    /** False if the position is at a delimiter. */
+    /** Whether the current part has more content before the next delimiter. */
     private boolean hasContent() throws IOException {
         if (position < contentEnd) {
             return true;

@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.LoggerFactory;
 
-/** A temporary file without a name, so that a crash leaves nothing behind. Thread-safe once it is filled. */
+/** An unlinked temporary file, so that a crash leaves nothing behind. Thread-safe once it is filled. */
 final class UploadSpoolFile implements AutoCloseable {
     private static final int CHUNK_BYTES = 64 << 10;
 

@@ -5,14 +5,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * An uploaded file, as the metadata store has it. Its content is kept only as records. Immutable.
+ * The stored metadata of an uploaded file. The content is kept only as log records. Immutable.
  *
- * @param bytes as they were sent; 0 until the upload has ended
- * @param lines that are in the input of the project; 0 until the upload has ended
- * @param lastOffset of its last batch in the input; -1 if that is not known
- * @param error why the upload has failed; empty if it has not
- * @param endedMillis when the upload has ended; 0 while it runs, and if the server has stopped during it
- * @param deletedMillis when it was deleted softly; 0 if it was not
+ * @param bytes the size as sent; 0 until the upload ends
+ * @param lines the lines appended to the project's input; 0 until the upload ends
+ * @param lastOffset the input offset of the last batch; -1 if unknown
+ * @param error why the upload failed; empty otherwise
+ * @param endedMillis when the upload ended; 0 while it runs, or if the server stopped during it
+ * @param deletedMillis when the file was soft-deleted; 0 otherwise
  */
 public record UploadedFileMetadata(
         String project,
@@ -28,7 +28,7 @@ public record UploadedFileMetadata(
     public static final ProjectMetadataStore.Kind<UploadedFileMetadata> KIND =
             new ProjectMetadataStore.Kind<>("file", UploadedFileMetadata.class);
 
-    /** The files of a project that are deleted softly, and whose records are therefore hidden. */
+    /** Returns the ids of a project's soft-deleted files, whose records are hidden. */
     public static Set<String> deletedIds(ProjectMetadataStore metadata, String project) {
         return metadata.list(KIND, project).stream()
                 .filter(file -> file.deletedMillis() != 0)

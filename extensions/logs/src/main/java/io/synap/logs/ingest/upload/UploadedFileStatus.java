@@ -29,8 +29,8 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
             .orderedBy("created_ms", true);
 
     /**
-     * @param upload null if it does not run on this server
-     * @param committedOffset the first offset of the input that is not processed
+     * @param upload the active upload; null if none runs on this server
+     * @param committedOffset the first unprocessed input offset
      */
     static UploadedFileStatus of(
             UploadedFileMetadata file,
@@ -57,7 +57,7 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
         return warnings.progress(file);
     }
 
-    /** After a crash only the worker knows how many were kept. */
+    /** The number of stored lines. After a crash only the worker's progress has this count. */
     long lines() {
         return Math.max(file.lines(), progress().lines());
     }

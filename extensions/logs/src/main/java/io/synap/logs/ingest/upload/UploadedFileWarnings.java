@@ -14,17 +14,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Tells which files of a project were not understood or are not stored whole, as of its creation. Immutable. */
+/**
+ * Builds warnings about a project's files that were not parsed or not fully retained, from a snapshot taken at
+ * construction. Immutable.
+ */
 public final class UploadedFileWarnings {
-    /** Most logs have a banner or some other lines without a header. */
+    /**
+     * The tolerated percentage of entries without a timestamp. Most logs have a banner or a few other headerless lines.
+     */
     private static final int UNTIMED_PERCENT_MAX = 10;
 
     private final Map<String, LogSourceProgress> progressBySource;
-    /** Of the oldest stored records; empty if there are none. */
+    /** The stream id of the oldest stored records; empty if there are none. */
     private final String firstStreamId;
 
     public UploadedFileWarnings(LogProjectRooms rooms) {
-        // In this order, because the records of a file are stored before its state.
+        // Read the progress first, because a file's records are stored before its progress.
         progressBySource = rooms.sources();
         firstStreamId = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(From.first()))
@@ -38,14 +43,17 @@ public final class UploadedFileWarnings {
         return progressBySource.getOrDefault(file.id(), LogSourceProgress.none(file.id()));
     }
 
-    /** Retention and eviction both remove the oldest records first. */
+    /**
+     * Whether some of the file's records have been removed. Retention and eviction both remove the oldest records
+     * first.
+     */
     public boolean hasLostRecords(UploadedFileMetadata file) {
         LogSourceProgress progress = progress(file);
         String first = Objects.requireNonNullElse(progress.firstStreamId(), progress.firstMillis() + "-" + Long.MAX_VALUE);
         return progress.lines() > 0 && (firstStreamId.isEmpty() || StreamIds.isBefore(first, firstStreamId));
     }
 
-    /** As sentences. */
+    /** Returns the retention and parsing warnings as sentences. */
     List<String> allWarnings(UploadedFileMetadata file) {
         List<String> warnings = new ArrayList<>(parsingWarnings(file));
         if (hasLostRecords(file)) {
@@ -57,7 +65,7 @@ public final class UploadedFileWarnings {
         return warnings;
     }
 
-    /** As sentences. */
+    /** Returns the parsing warnings as sentences. */
     public List<String> parsingWarnings(UploadedFileMetadata file) {
         LogSourceProgress progress = progress(file);
         List<String> warnings = new ArrayList<>();

@@ -76,7 +76,10 @@ public final class UploadedLogText implements AutoCloseable {
         return new LogFileReader(in);
     }
 
-    /** A log starts with zeros if it was truncated while a program wrote to it. A single zero is a part of UTF-16. */
+    /**
+     * Skips leading NUL bytes, which appear if a log was truncated while being written. A single NUL is kept, because
+     * it indicates UTF-16.
+     */
     private static void skipHole(InputStream in) throws IOException {
         if (!Arrays.equals(peek(in, 2), new byte[2])) {
             return;

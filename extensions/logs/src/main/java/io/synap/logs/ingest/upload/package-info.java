@@ -1,4 +1,4 @@
-/** Uploaded files: their type check, their scan, their lines and their progress. */
+/** Log file uploads: type detection, malware scanning, ingestion and progress reporting. */
 @NullMarked
 package io.synap.logs.ingest.upload;
 

@@ -25,7 +25,7 @@ public final class FilePatternMiner {
      */
     public record Summary(long lines, long patterns, long evictedPatterns, long cutLines, boolean isExport) {}
 
-    /** The parser learns from all lines of a call before it parses them, so the first call has many. */
+    /** The first batch is larger, because the parser learns the format from a whole batch before parsing it. */
     private static final int FIRST_BATCH_LINES_MAX = 5_000;
 
     private static final int BATCH_LINES_MAX = 500;

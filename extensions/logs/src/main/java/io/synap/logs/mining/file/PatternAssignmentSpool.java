@@ -35,7 +35,7 @@ final class PatternAssignmentSpool implements Closeable {
     private final FileChannel lines = openTemporaryFile();
     /** For each number of a pattern, the offset and the length of its row; or its successor's number and a length of 0. */
     private final FileChannel index = openTemporaryFile();
-    /** The end of the CSV row of each pattern. */
+    /** Each pattern's CSV row, without the leading line number. */
     private final FileChannel rows = openTemporaryFile();
 
     private final DataOutputStream lineOutput =
@@ -56,7 +56,7 @@ final class PatternAssignmentSpool implements Closeable {
         lineCount++;
     }
 
-    /** Keeps a pattern that does not change any more. */
+    /** Stores a pattern that can no longer change. */
     void addFinalPattern(LogPattern pattern) {
         long successor = pattern.current().number();
         byte[] row = successor == pattern.number()
@@ -77,7 +77,7 @@ final class PatternAssignmentSpool implements Closeable {
         return ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
     }
 
-    /** A field of RFC 4180. */
+    /** Escapes a field according to RFC 4180, and guards against formula injection. */
     private static String escapeField(String text) {
         String safe = !text.isEmpty() && FORMULA_STARTS.indexOf(text.charAt(0)) >= 0 ? "'" + text : text;
         // Spreadsheets of many countries split at semicolons.
@@ -85,7 +85,7 @@ final class PatternAssignmentSpool implements Closeable {
         return needsQuotes ? '"' + safe.replace("\"", "\"\"") + '"' : safe;
     }
 
-    /** Writes the CSV after all patterns have ended, and returns the number of lines. */
+    /** Writes the CSV once all patterns are final, and returns the number of lines. */
     long writeTo(OutputStream csv) throws IOException {
         lineOutput.flush();
         DataInputStream patterns =

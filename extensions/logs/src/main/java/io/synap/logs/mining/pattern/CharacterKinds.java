@@ -1,6 +1,6 @@
 package io.synap.logs.mining.pattern;
 
-/** Classifies the characters of words, as bits. Stateless. */
+/** Classifies word characters with bit flags. Stateless. */
 final class CharacterKinds {
     static final int LETTER = 1;
     static final int DIGIT = 2;
@@ -29,7 +29,7 @@ final class CharacterKinds {
         return kinds;
     }
 
-    /** The kind of a character of a word; 0 for others. */
+    /** Returns the flags of a word character; 0 for any other character. */
     static int kind(char character) {
         if (character < KINDS.length) {
             return KINDS[character];

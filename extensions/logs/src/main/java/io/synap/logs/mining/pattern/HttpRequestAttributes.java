@@ -5,7 +5,7 @@ import io.synap.logs.parse.KeywordSet;
 import java.util.List;
 import java.util.Map;
 
-/** The attributes in which structured access logs have their requests. Stateless. */
+/** The attribute names that structured access logs use for the HTTP method, path and status. Stateless. */
 public final class HttpRequestAttributes {
     public static final List<String> STATUSES = List.of(
             "status",
@@ -66,7 +66,7 @@ public final class HttpRequestAttributes {
                 : message + " " + method + " " + path.replace(" ", "%20").replace("\"", "%22") + " " + status;
     }
 
-    /** The value of the first of these names; empty if there is none. */
+    /** Returns the first non-blank value among the named fields; empty if there is none. */
     public static String first(Map<String, String> fields, List<String> names) {
         for (String name : names) {
             String value = fields.get(name);

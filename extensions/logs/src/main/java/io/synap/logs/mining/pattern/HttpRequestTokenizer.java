@@ -13,10 +13,10 @@ final class HttpRequestTokenizer {
     private static final int SEGMENTS_MAX = 8;
     private static final int SEGMENT_CHARS_MAX = 40;
     private static final int STATUS_CHARS = 3;
-    /** A segment with so many hyphens is a title. */
+    /** A path segment with at least this many hyphens is a slug, and is treated as a parameter. */
     private static final int SLUG_HYPHENS_MIN = 3;
 
-    // Sets of characters below 64, as bits.
+    // Delimiter sets, as bit masks over the character codes below 64.
     private static final long FIELD_ENDS = 1L << ' ' | 1L << '"';
     private static final long PATH_ENDS = 1L << '?' | 1L << '#' | 1L << ';';
     private static final long STATUS_ENDS = 1L << ' ' | 1L << ',';
@@ -24,7 +24,7 @@ final class HttpRequestTokenizer {
 
     private HttpRequestTokenizer() {}
 
-    /** The positions from the method to the status, as bits. */
+    /** Returns a bit mask of the token positions from the method to the status. */
     static long requestPositions(int[] tokens) {
         long keywords = 0;
         for (int i = 0; i < tokens.length; i++) {

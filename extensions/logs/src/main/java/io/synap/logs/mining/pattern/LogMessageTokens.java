@@ -5,12 +5,13 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The tokens of one message, each as a number and as a place in the message. A word is a hash, which is negative unless the
- * word is probably a value. A punctuation mark is its character, and a variable is {@link #VARIABLE}. Lists of variables shrink to
- * one while they are added, so that their length does not change the pattern. Confined to one thread, and used again for the next message.
+ * The tokens of one message, each stored as an int code and a character range. A word's code is its hash, which is
+ * negative unless the word is probably a value. A punctuation mark's code is its character, and a variable's is
+ * {@link #VARIABLE}. A list of variables collapses to one as it is added, so list length does not affect the pattern.
+ * Reused for each message; confined to one thread.
  */
 final class LogMessageTokens {
-    /** A set of positions fits into a {@code long}. */
+    /** The token limit, chosen so that a set of positions fits in a {@code long} bit mask. */
     static final int COUNT_MAX = 60;
 
     /** A value that looks like a variable, such as a number. */
@@ -23,7 +24,10 @@ final class LogMessageTokens {
 
     private static final String LIST_MARKS = ",:;|-";
     private static final int REPEAT_TOKENS_MAX = 8;
-    /** Above all characters, so that no first letter of another word cancels it. */
+    /**
+     * The hash seed for words with a numeric suffix. It exceeds every char, so XOR with another word's first letter
+     * cannot cancel it.
+     */
     private static final int NUMBERED_WORD_SEED = 1 << Character.SIZE;
 
     private static final int VALUE_MIN = 1 << 30;
@@ -40,14 +44,14 @@ final class LogMessageTokens {
     private int count;
     /** No token after this index has a variable. */
     private int lastVariable;
-    /** The fields of an access log are no list, even if they look alike. */
+    /** Set for access log lines. It disables repeat collapsing, because their similar fields are not a list. */
     private boolean hasKeyword;
 
     static boolean isWord(int token) {
         return token < 0 || isValue(token);
     }
 
-    /** Whether it is a word whose form or place suggests a value. */
+    /** Whether the token is a word whose form or position suggests a value. */
     static boolean isValue(int token) {
         return token >= VALUE_MIN;
     }
@@ -104,7 +108,7 @@ final class LogMessageTokens {
         char mark = line.charAt(start);
         add(mark, start, end, end);
         if (mark == ')' && last(2) == VARIABLE && last(3) == '(' && last(4) == VARIABLE) {
-            // The same value in another form: 1190 bytes (1.16 KB).
+            // Drop a value that is restated in parentheses, as in "1190 bytes (1.16 KB)".
             count -= 3;
         }
         collapseRepeat();
@@ -117,7 +121,10 @@ final class LogMessageTokens {
         collapseRepeat();
     }
 
-    /** Adds a word or phrase that is probably a value. The template has its text until a message has another value there. */
+    /**
+     * Adds a word or phrase that is probably a value. The template keeps its text until another value is seen at this
+     * position.
+     */
     void addValue(int start, int end) {
         add(wordHash(textHash(0, line, start, end)) | VALUE_MIN, start, end, end);
         collapseRepeat();
@@ -129,7 +136,7 @@ final class LogMessageTokens {
         add(wordHash(textHash(0, line, start, constantEnd)) | KEYWORD_MIN, start, constantEnd, end);
     }
 
-    /** Adds the slash of a route, in which repeats count. */
+    /** Adds a route's slash without collapsing repeats, which are significant in a route. */
     void addSlash(int index) {
         add('/', index, index + 1, index + 1);
     }
@@ -155,7 +162,7 @@ final class LogMessageTokens {
         }
     }
 
-    /** Lets the value of the last token, which is a variable, end later. */
+    /** Extends the character range of the last token, which must be a variable. */
     void extendLastVariable(int end) {
         if (end - ends[count - 1] <= EXTENSION_CHARS_MAX) {
             ends[count - 1] = end;
@@ -224,10 +231,10 @@ final class LogMessageTokens {
     }
 
     /**
-     * Joins the tokens of each value, such as LOCAL(0), so that each position is that of the pattern. Afterwards only {@link #text}
-     * is valid.
+     * Merges the tokens of each multi-token value, such as LOCAL(0), so that positions match the pattern's. Afterwards
+     * only {@link #text} is valid.
      *
-     * @return false if the message does not have the constants of the pattern
+     * @return false if the message lacks the pattern's constants
      */
     boolean alignWith(int[] pattern) {
         if (hasPositionsOf(pattern)) {
@@ -260,7 +267,7 @@ final class LogMessageTokens {
         return PatternStrings.truncate(line, starts[position], ends[position], charsMax);
     }
 
-    /** Lets go of the message, which can be long. */
+    /** Drops the reference to the message, which can be large. */
     void release() {
         reset("");
     }
@@ -277,7 +284,7 @@ final class LogMessageTokens {
         return hash(values, count);
     }
 
-    /** Ids of patterns are such hashes, so this function must never change. */
+    /** Hashes a token sequence. Pattern ids derive from this function, so it must never change. */
     static long hash(int[] tokens, int count) {
         long hash = count + 1L;
         for (int i = 0; i < count; i++) {
@@ -287,7 +294,7 @@ final class LogMessageTokens {
         return hash;
     }
 
-    /** The text of each token in a template, after a blank if the message has one there. */
+    /** Returns each token's template text, with a leading space where the message has whitespace. */
     String[] tokenTexts() {
         String[] pieces = new String[count];
         for (int i = 0; i < count; i++) {

@@ -3,23 +3,26 @@ package io.synap.logs.mining.pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one log statement. When the {@link PatternMiner} finds that several patterns are one, the oldest stays and gets
- * the wider template; the others lead to it. Confined to the miner's thread.
+ * A template that groups the messages of one log statement. When the {@link PatternMiner} merges patterns, the oldest
+ * survives with the generalized template, and the others point to it. Confined to the miner's thread.
  */
 public final class LogPattern {
     /**
-     * The miner's persistent state of a pattern.
+     * The persistent state of a pattern.
      *
-     * @param forms the hashes of the first messages that led to it
-     * @param contexts what it has taught {@link PatternVariableHints}
+     * @param forms the hashes of the first messages that matched it
+     * @param contexts the hints it has contributed to {@link PatternVariableHints}
      */
-    @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
+    @SuppressWarnings("ArrayRecordComponent") // only serialized, never compared
     record Stored(long number, int[] tokens, long[] forms, long[] contexts, int version) {}
 
-    /** Of the mining rules. A pattern that was stored with version 0 keeps its template and all the messages that it matches. */
+    /**
+     * The version of the mining rules. A pattern stored with version 0 keeps its template and all messages that it
+     * matches.
+     */
     static final int VERSION = 1;
 
-    /** Further messages find the pattern by its tokens. */
+    /** The most message hashes per pattern. Other messages are matched by their tokens. */
     private static final int MESSAGE_HASHES_MAX = 32;
 
     private static final int HINTS_MAX = 16;
@@ -41,7 +44,7 @@ public final class LogPattern {
     /** The size of {@link PatternVariableHints} when the miner last looked for merges with it. */
     private int hintCountAtMergeCheck = -1;
 
-    /** 0 until it is needed. */
+    /** The cached heap estimate; 0 until computed. */
     private int bytes;
 
     LogPattern(LogMessageTokens first, long number) {
@@ -66,7 +69,10 @@ public final class LogPattern {
         return new Stored(number, tokens, messageHashes, hints, version);
     }
 
-    /** A p and 16 hexadecimal digits. They follow from the first message, so a pattern that is learned again has the same id. */
+    /**
+     * Returns "p" plus 16 hexadecimal digits. The id derives from the first message, so a relearned pattern gets the
+     * same id.
+     */
     public String id() {
         return SmallHashSets.toId(id);
     }
@@ -81,7 +87,7 @@ public final class LogPattern {
         return TokenizedTemplate.template(tokenizedTemplate);
     }
 
-    /** The pattern that has this one's messages: itself, or the one that it was merged into. */
+    /** Follows the merge chain and returns the surviving pattern, which may be this one. */
     public LogPattern current() {
         LogPattern current = this;
         while (current.successor != null) {
@@ -106,7 +112,7 @@ public final class LogPattern {
         return id;
     }
 
-    /** As {@link TokenizedTemplate} has them. */
+    /** The template in the encoding of {@link TokenizedTemplate}. */
     String tokenizedTemplate() {
         return tokenizedTemplate;
     }
@@ -153,7 +159,7 @@ public final class LogPattern {
         pinned = value;
     }
 
-    /** The positions that have {@link LogMessageTokens#ANY}, as bits. */
+    /** Returns a bit mask of the {@link LogMessageTokens#ANY} positions. */
     long wildcards() {
         long wildcards = 0;
         for (int i = 0; i < tokens.length; i++) {
@@ -162,7 +168,7 @@ public final class LogPattern {
         return wildcards;
     }
 
-    /** Without its forms. */
+    /** The estimated heap size, excluding the message hashes. */
     long bytes() {
         bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(tokenizedTemplate);
         return bytes;
@@ -175,7 +181,7 @@ public final class LogPattern {
         older.hints = SmallHashSets.union(older.hints, hints, HINTS_MAX);
     }
 
-    /** Lets the tokens vary at the positions whose bits are set. */
+    /** Replaces the tokens at the positions in the bit mask with wildcards. */
     void widen(long positions) {
         for (long rest = positions; rest != 0; rest &= rest - 1) {
             tokens[Long.numberOfTrailingZeros(rest)] = LogMessageTokens.ANY;
@@ -183,7 +189,7 @@ public final class LogPattern {
         replaceTemplate(tokens, TokenizedTemplate.replace(tokenizedTemplate, positions, LogMessageTokens.PLACEHOLDER));
     }
 
-    /** Gives it a wider template, which can have another length. */
+    /** Replaces the template with a more general one, whose length may differ. */
     void replaceTemplate(int[] widerTokens, String widerTemplate) {
         tokens = widerTokens;
         tokenizedTemplate = widerTemplate;

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The patterns of a project, with their statistics and the edits of users. Confined to one thread at a time. */
+/**
+ * A project's log patterns with their statistics and user edits. It feeds messages to a {@link PatternMiner}, evicts
+ * patterns to stay within a heap limit, and collects changes for the next checkpoint. Confined to one thread at a time.
+ */
 public final class LogPatternRegistry {
     /** The pattern of a message at the moment when it was added. */
     public record Mined(String id, String template) {}
@@ -22,13 +25,13 @@ public final class LogPatternRegistry {
      */
     public record Changes(Map<String, byte[]> changed, Set<String> removed, long evicted) {}
 
-    /** So many values of a split variable get patterns of their own. The others stay with the split pattern. */
+    /** The most values of a split variable that get their own pattern. Other values stay in the parent pattern. */
     static final int SPLIT_VALUES_MAX = 50;
 
-    /** An empty registry with its miner. */
+    /** The estimated heap size of an empty registry and its miner. */
     private static final int FIXED_BYTES = 2_200;
 
-    /** A busy pattern is measured after so many entries. */
+    /** The number of entries between heap estimates of a frequent pattern. */
     private static final int ENTRIES_PER_MEASURE = 64;
 
     private final long bytesMax;
@@ -37,7 +40,10 @@ public final class LogPatternRegistry {
     private final List<LogPattern> merged = new ArrayList<>();
 
     private PatternMiner miner = newMiner();
-    /** Above {@link #bytesMax} only if the edited patterns alone need nearly as much. */
+    /**
+     * The eviction threshold. It exceeds {@link #bytesMax} only if edited patterns, which are never evicted, nearly
+     * fill the limit.
+     */
     private long evictAboveBytes;
 
     private boolean wasFirst;
@@ -45,7 +51,7 @@ public final class LogPatternRegistry {
     private long evicted;
     private long evictedEntries;
 
-    /** @param bytesMax about how much heap it may use */
+    /** @param bytesMax the approximate heap limit */
     public LogPatternRegistry(long bytesMax) {
         this.bytesMax = bytesMax;
         this.evictAboveBytes = bytesMax;
@@ -80,8 +86,8 @@ public final class LogPatternRegistry {
     }
 
     /**
-     * Counts a parsed entry, or a stored record after {@link #reset}. The id in the record leads to the entry's pattern afterwards,
-     * unless another pattern has it.
+     * Counts a parsed entry, or a stored record after {@link #reset}. The record's former pattern id then redirects to
+     * the entry's pattern, unless another pattern owns that id.
      *
      * @param formerId empty if the record has none
      */
@@ -126,7 +132,7 @@ public final class LogPatternRegistry {
         return wasFirst;
     }
 
-    /** The tracked form of a pattern, after the merges that the miner has just made. */
+    /** Applies the miner's pending merges and returns the pattern's registry entry. */
     private PatternRegistryEntry trackAfterMerges(LogPattern pattern) {
         PatternRegistryEntry trackedPattern = trackedPatterns.get(pattern.hash());
         if (trackedPattern == null) {
@@ -137,7 +143,7 @@ public final class LogPatternRegistry {
             var _ = trackedPatterns.openForUpdate(trackedPattern);
             trackedPattern.widen(pattern.tokenizedTemplate());
             for (LogPattern mergedPattern : merged) {
-                // The pattern of this very message is not tracked.
+                // A pattern created for the current message has no registry entry yet.
                 PatternRegistryEntry narrower = trackedPatterns.get(mergedPattern.hash());
                 if (narrower != null) {
                     trackedPattern.absorb(narrower);
@@ -152,7 +158,7 @@ public final class LogPatternRegistry {
 
     private PatternRegistryEntry resolveSplits(PatternRegistryEntry parent, LogMessageTokens tokens) {
         PatternRegistryEntry trackedPattern = parent;
-        // Each round fills another variable.
+        // Each iteration descends into the child pattern of one split variable.
         for (int position; (position = trackedPattern.splitPosition()) >= 0; ) {
             String value = tokens.text(position, PatternVariableStats.CHARS_MAX);
             long id = PatternStrings.hash(trackedPattern.id * LogMessageTokens.COUNT_MAX + position, value);
@@ -180,7 +186,7 @@ public final class LogPatternRegistry {
         }
     }
 
-    /** Evicts patterns if it uses more heap than this. It can grow again afterwards. */
+    /** Evicts patterns if heap usage exceeds the limit. The registry can grow again afterwards. */
     public void shrinkTo(long limit) {
         for (boolean hasOpen = true; hasOpen && bytes() > limit; ) {
             hasOpen = trackedPatterns.closeOldestIfAbove(limit / 32);
@@ -191,8 +197,8 @@ public final class LogPatternRegistry {
     }
 
     /**
-     * Frees an eighth of the memory at once, so that the sorting is rare. Patterns with one entry go first unless they are recent,
-     * so that a flood of distinct messages leaves the others alone. Then those go that were not seen for the longest time.
+     * Evicts down to 7/8 of the limit, to amortize the sort. Single-entry patterns go first unless they are recent, so
+     * a flood of unique messages does not displace established patterns. The rest go in LRU order.
      */
     private void evict(long limit) {
         List<PatternRegistryEntry> byAge = new ArrayList<>(trackedPatterns.all());
@@ -228,8 +234,8 @@ public final class LogPatternRegistry {
     }
 
     /**
-     * Forgets all counts and all patterns but the edits of users, before the retained entries are added again. It adds at most
-     * 400 patterns to {@link #changedCount}.
+     * Clears all counts and removes all unedited patterns, before retained entries are re-mined. Adds at most 400
+     * patterns to {@link #changedCount}.
      */
     public void reset() {
         miner = newMiner();
@@ -261,7 +267,7 @@ public final class LogPatternRegistry {
         return evictedEntries;
     }
 
-    /** About how much heap it uses. */
+    /** The estimated heap usage. */
     public long bytes() {
         return FIXED_BYTES + miner.bytes() + trackedPatterns.bytes();
     }

@@ -3,14 +3,15 @@ package io.synap.logs.mining.pattern;
 import io.synap.logs.parse.KeywordSet;
 
 /**
- * Finds the header of a line that another logger has wrapped: a time of day and a level, among threads, loggers and ids in any
- * order. It looks at one message alone, because such lines are often a part of a log. Stateless.
+ * Finds the inner header of a line that another logger has wrapped: a time of day and a level, among threads, loggers
+ * and ids in any order. Each message is examined on its own, because often only some lines of a log are wrapped.
+ * Stateless.
  */
 final class NestedHeader {
     private static final KeywordSet LEVELS =
             new KeywordSet("trace debug info notice warn warning error severe fatal critical dbg inf wrn err");
     private static final int CHARS_MAX = 400;
-    /** Before the time and the level are complete, such as a host and a program. */
+    /** The most plain words, such as a host and a program name, allowed before the time and level have been seen. */
     private static final int WORDS_MAX = 2;
 
     private static final int CODE_CHARS_MAX = 75;
@@ -43,7 +44,7 @@ final class NestedHeader {
         return next > mnemonic ? next : from;
     }
 
-    /** The message, after its code if the parser has taken that as a part of the header. */
+    /** Returns the message, with its message code prepended if the parser consumed the code as part of the header. */
     static String withCode(String message, String body) {
         int from = body.indexOf('%', 0, Math.clamp(body.length() - message.length(), 0, CHARS_MAX));
         int to = codeEnd(body, from);
@@ -92,7 +93,10 @@ final class NestedHeader {
         return headerEnd;
     }
 
-    /** Most messages have neither a time of day nor a code. One that starts with a quoted request has only a client's text. */
+    /**
+     * A fast pre-check: most messages have neither a time of day nor a message code. A message that starts with a
+     * quoted request holds only client-supplied text.
+     */
     private static boolean canHaveHeader(String line, int from, int end) {
         int colon =
                 from == end || line.charAt(from) == '"' || line.charAt(from) == '%' ? -1 : line.indexOf(':', from, end);
@@ -132,7 +136,7 @@ final class NestedHeader {
         return false;
     }
 
-    /** It is in capitals or in brackets, or a letter before month and day. */
+    /** Whether the column is a level: upper case, bracketed, or a klog letter followed by month and day. */
     private static boolean isLevel(String line, int from, int to) {
         int start = line.charAt(from) == '[' ? from + 1 : from;
         int letters = start;
@@ -150,7 +154,7 @@ final class NestedHeader {
                         && (letters == to || "]: ".indexOf(line.charAt(letters)) >= 0));
     }
 
-    /** Whether it can be a part of the message. */
+    /** Whether the column can be message text, as opposed to a header field. */
     private static boolean isWord(String line, int from, int to) {
         char first = line.charAt(from);
         if (!Character.isLetter(first)) {

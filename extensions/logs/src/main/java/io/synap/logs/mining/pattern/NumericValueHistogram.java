@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The distribution of a variable's numeric values. The key of a bucket is a float without its lowest bits; one more is
- * dropped when there are too many buckets. Confined to one thread.
+ * A histogram of a variable's numeric values. A bucket key is a float's bit pattern without its lowest bits; one more
+ * bit is dropped whenever there are too many buckets. Confined to one thread.
  */
 final class NumericValueHistogram {
     /** @param unit ms, bytes, % or empty */
@@ -21,7 +21,7 @@ final class NumericValueHistogram {
     private record Unit(String base, double factor) {}
 
     private static final int BUCKETS_MAX = 64;
-    /** A double holds them exactly. Longer numbers are ids. */
+    /** The most digits that a double represents exactly. Longer numbers are treated as ids. */
     private static final int DIGITS_MAX = 15;
 
     private static final int UNIT_CHARS_MAX = 7;
@@ -114,7 +114,7 @@ final class NumericValueHistogram {
         addBucket(sortableBits(Float.floatToIntBits((float) value)), occurrences);
     }
 
-    /** Gives the bits of floats the order of their values, and back. */
+    /** Maps float bits to ints that sort in numeric order. The mapping is its own inverse. */
     private static int sortableBits(int bits) {
         return bits < 0 ? bits ^ Integer.MAX_VALUE : bits;
     }

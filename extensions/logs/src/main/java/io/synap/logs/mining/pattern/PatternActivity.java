@@ -2,8 +2,11 @@ package io.synap.logs.mining.pattern;
 
 import java.util.List;
 
-/** The stored counts of a pattern over time. The last two hours have minutes, and the last three days at least hours. Immutable. */
+/**
+ * A pattern's stored counts over time, at minute resolution for the last two hours and at least hourly resolution for
+ * the last three days. Immutable.
+ */
 public record PatternActivity(PatternSummary pattern, List<Span> spans) {
-    /** Spans can overlap, but each entry is in one. */
+    /** A time bucket. Spans can overlap, but each entry is counted in exactly one. */
     public record Span(long startMillis, long widthMillis, long count) {}
 }

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's edit of patterns, as {@link LogPatternRegistry#edit} reads it. Immutable.
+ * A user's edit of patterns, as read by {@link LogPatternRegistry#edit}. Immutable.
  *
- * @param ids one, but for a merge
- * @param name null to keep it
- * @param ignored null to keep it
- * @param variable from 1
+ * @param ids one pattern id, or several for a merge
+ * @param name null to leave it unchanged
+ * @param ignored null to leave it unchanged
+ * @param variable the 1-based index of the variable to split at
  */
 public record PatternEdit(
         Action action,
@@ -18,10 +18,10 @@ public record PatternEdit(
         @Nullable String name,
         @Nullable Boolean ignored,
         int variable) {
-    /** A merged pattern has at most so many parts. */
+    /** The most patterns that can be merged into one. */
     public static final int PARTS_MAX = 50;
 
-    /** Its kind. */
+    /** The type of edit. */
     public enum Action {
         UPDATE,
         MERGE,

@@ -11,11 +11,11 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Applies an {@link PatternEdit} to a registry's patterns. It checks everything before it changes anything. Confined to the
- * registry's thread.
+ * Applies a {@link PatternEdit} to a registry's patterns. The whole edit is validated before anything changes. Confined
+ * to the registry's thread.
  */
 final class PatternEditor {
-    /** Edited patterns are never evicted. */
+    /** The limit on edited patterns, needed because they are never evicted. */
     static final int EDITED_MAX = 400;
 
     private final PatternRegistryTable trackedPatterns;
@@ -82,7 +82,7 @@ final class PatternEditor {
     private void merge(PatternRegistryEntry first, List<String> ids) {
         Set<PatternRegistryEntry> parts = new LinkedHashSet<>(List.of(first));
         ids.forEach(id -> parts.addAll(parts(find(id))));
-        require(parts.size() > 1, first, "is the only one that these ids lead to");
+        require(parts.size() > 1, first, "is the only one that these ids resolve to");
         if (parts.size() > PatternEdit.PARTS_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "a merged pattern has at most " + PatternEdit.PARTS_MAX + " parts");

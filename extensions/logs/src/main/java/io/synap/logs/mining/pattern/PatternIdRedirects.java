@@ -15,7 +15,7 @@ final class PatternIdRedirects {
     /** The ids of all patterns, as numbers to save heap. */
     private final LongStream.Builder ids = LongStream.builder();
 
-    /** Returns its argument. A later form of a pattern replaces an earlier one. */
+    /** Records a pattern and returns the argument. A later version of a pattern replaces an earlier one. */
     StoredPattern.Head add(StoredPattern.Head head) {
         boolean hasLinks = head.editsOrNone().inMerge() || !head.formerIds().isEmpty();
         linksById.compute(
@@ -28,7 +28,7 @@ final class PatternIdRedirects {
         return Long.parseUnsignedLong(id, 1, id.length(), 16);
     }
 
-    /** The present id for each id that was replaced or merged. It can be called once. */
+    /** Maps each replaced or merged id to its current id. Call only once. */
     Map<String, String> byFormerId() {
         Map<String, String> successors = new HashMap<>();
         long[] currentIds = ids.build().sorted().toArray();

@@ -4,20 +4,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The patterns of a project at one moment. A record has the id that its pattern had when it was mined; this class knows what
- * has become of that id. Immutable.
+ * A snapshot of a project's patterns. A record keeps the pattern id from the time it was mined; this class resolves
+ * that id through later merges. Immutable.
  */
 public final class PatternLookup {
     private final Map<String, PatternSummary> patterns;
     private final Map<String, String> successors;
 
-    /** @param successors the present id for each id that was replaced or merged */
+    /** @param successors maps each replaced or merged id to its current id */
     public PatternLookup(Map<String, PatternSummary> patterns, Map<String, String> successors) {
         this.patterns = patterns;
         this.successors = successors;
     }
 
-    /** The present id. An id that leads to no pattern, such as an evicted one, stays as it is. */
+    /** Returns the current id. An unknown id, such as that of an evicted pattern, is returned unchanged. */
     public String idOf(String id) {
         return successors.getOrDefault(id, id);
     }

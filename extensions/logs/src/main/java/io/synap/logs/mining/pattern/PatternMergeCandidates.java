@@ -8,12 +8,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The patterns that have the same number of tokens and the same punctuation, and so can be one. Decides when the evidence
- * suffices to merge some: few different words at a position are states, such as true and false, and many are a variable.
- * Confined to the miner's thread.
+ * The patterns that share a layout (token count and punctuation), and so are candidates for merging. A position with
+ * few distinct words holds a state, such as true or false, and keeps patterns apart. A position with many distinct
+ * words is a variable, and its patterns merge. Confined to the miner's thread.
  */
 final class PatternMergeCandidates {
-    /** Patterns that become one, and the positions where they differ, as bits. */
+    /** The patterns to merge, and a bit mask of the positions where they differ. */
     record Merge(List<LogPattern> patterns, long positions) {}
 
     private record Neighbour(LogPattern pattern, long difference) {}
@@ -21,35 +21,40 @@ final class PatternMergeCandidates {
     /** Bounds the work for a message that was not seen before. */
     private static final int PATTERNS_MAX = 256;
 
-    /** From so many patterns on, {@link PatternTokenCardinality} save more time than they take. */
+    /** The pattern count at which a {@link PatternTokenCardinality} saves more time than it costs. */
     private static final int CARDINALITY_PATTERNS_MIN = 32;
 
     private static final int WILDCARDS_MAX = 1_024;
     private static final int COMPARE_BATCH_TOKENS = 16;
     private static final long TOO_DIFFERENT = -1;
 
-    /** So many different words make a position a variable. */
+    /** The number of distinct words that makes a position a variable. */
     static final int DISTINCT_WORDS_MIN = 4;
 
-    /** The same for the first word, which often names the event, and for several positions at once. */
+    /**
+     * The distinct-word threshold for the first word, which often names the event, and for several positions at once.
+     */
     static final int DISTINCT_WORDS_IF_AMBIGUOUS_MIN = 8;
 
-    /** The same if only one word would remain. */
+    /** The distinct-word threshold if only one constant word would remain. */
     private static final int DISTINCT_WORDS_IF_ONE_CONSTANT_MIN = 16;
 
-    /** The same for a segment of a route. An API has fewer resources under one path. */
+    /** The distinct-word threshold for a route segment. An API rarely has this many resources under one path. */
     private static final int DISTINCT_ROUTE_SEGMENTS_MIN = 32;
 
-    /** The one that was added or matched last is at the end. */
+    /** The candidates in LRU order; the most recently added or matched is last. */
     private final List<LogPattern> patterns = new ArrayList<>(2);
 
-    /** Each set of positions, as bits, where a pattern has {@link LogMessageTokens#ANY}; also of patterns that have left the list. */
+    /**
+     * The distinct bit masks of {@link LogMessageTokens#ANY} positions, including those of patterns dropped from the
+     * list.
+     */
     private long[] wildcards = SmallHashSets.NONE;
 
-    /** Of these patterns and of earlier ones; null while they are few. */
+    /** The token cardinality of current and former candidates; null while there are few. */
     private @Nullable PatternTokenCardinality cardinality;
 
-    /** The same for tokens that can be neighbours. */
+    /** Hashes the token count and punctuation, so that mergeable token sequences get the same hash. */
     static long layoutHash(int[] tokens) {
         int[] marks = new int[tokens.length];
         for (int i = 0; i < tokens.length; i++) {
@@ -85,18 +90,18 @@ final class PatternMergeCandidates {
         wildcards = SmallHashSets.with(wildcards, positions, WILDCARDS_MAX);
     }
 
-    /** Forgets the other patterns and all wildcards, and returns whether a pattern remains. */
-    boolean retain(Set<LogPattern> kept) {
+    /** Keeps only the given patterns, clears the wildcard masks, and returns whether any pattern remains. */
+    boolean retain(Set<LogPattern> survivors) {
         wildcards = SmallHashSets.NONE;
         cardinality = null;
-        patterns.retainAll(kept);
+        patterns.retainAll(survivors);
         return !patterns.isEmpty();
     }
 
     /**
-     * The narrowest pattern with wildcards that matches the tokens, and of these the oldest; null if none does.
+     * Returns the matching pattern with the fewest wildcards, the oldest on a tie, or null.
      *
-     * @param byTokens has each such pattern under the hash of its tokens
+     * @param byTokens the wildcard patterns, keyed by token hash
      */
     @Nullable
     LogPattern match(int[] tokens, Map<Long, LogPattern> byTokens) {
@@ -109,9 +114,9 @@ final class PatternMergeCandidates {
                 continue;
             }
             Arrays.setAll(wider, i -> (positions >>> i & 1) == 0 ? tokens[i] : LogMessageTokens.ANY);
-            LogPattern found = byTokens.get(LogMessageTokens.hash(wider, wider.length));
-            if (found != null && (best == null || count < fewest || found.number() < best.number())) {
-                best = found;
+            LogPattern candidate = byTokens.get(LogMessageTokens.hash(wider, wider.length));
+            if (candidate != null && (best == null || count < fewest || candidate.number() < best.number())) {
+                best = candidate;
                 fewest = count;
             }
         }
@@ -154,7 +159,10 @@ final class PatternMergeCandidates {
         return best;
     }
 
-    /** Those that can be in a merge with these tokens. The search among them takes quadratic time, so states are left out. */
+    /**
+     * Finds the patterns that could merge with these tokens. Patterns that differ in a state are excluded, because the
+     * merge search is quadratic.
+     */
     private List<Neighbour> findNeighbours(int[] tokens, long wordPositions) {
         PatternTokenCardinality.States states =
                 cardinality == null ? PatternTokenCardinality.States.NONE : cardinality.states();
@@ -209,13 +217,16 @@ final class PatternMergeCandidates {
         return wordPositions;
     }
 
-    /** The positions where they differ, unless these are states or more than the words that remain. */
+    /**
+     * Returns a bit mask of the differing positions, or {@link #TOO_DIFFERENT} if they hold states or outnumber the
+     * common words.
+     */
     private static long difference(
             int[] one, int[] other, long wordPositions, long route, PatternTokenCardinality.States states) {
         long difference = 0;
         for (int from = 0; from < one.length; from += COMPARE_BATCH_TOKENS) {
             for (int i = from; i < Math.min(one.length, from + COMPARE_BATCH_TOKENS); i++) {
-                // Without a branch, which states would make unpredictable.
+                // Branch-free, because differing states would cause branch mispredictions.
                 int bits = one[i] ^ other[i];
                 difference |= (long) ((bits | -bits) >>> 31) << i;
             }

@@ -14,8 +14,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Groups messages into patterns, one message at a time, with nothing known beforehand. The same messages in the same order give
- * the same patterns. Its memory is bounded: it evicts the patterns that were not seen for the longest time. Confined to one thread.
+ * An online, deterministic log template miner that needs no training data. Confined to one thread.
+ *
+ * <p>{@link VariableMasker} tokenizes each message, and a known token hash resolves with one lookup. Other messages
+ * match a wildcard pattern or start a pattern of their own, which can merge with patterns of the same layout
+ * ({@link PatternMergeCandidates}) or with similar ones ({@link SimilarPatternIndex}). LRU eviction bounds the memory.
  */
 public final class PatternMiner {
     /** The heap that an entry of {@link #byTokens} takes. */
@@ -28,7 +31,10 @@ public final class PatternMiner {
     private final VariableMasker masker = new VariableMasker();
     private final PatternVariableHints hints = new PatternVariableHints();
     private final Set<LogPattern> patterns = new LinkedHashSet<>();
-    /** By the hash of a message's tokens, so that most messages need one lookup, and by that of a pattern's own. */
+    /**
+     * Patterns keyed by token hash, both of seen messages and of the patterns themselves, so that most messages need
+     * one lookup.
+     */
     private final Map<Long, LogPattern> byTokens = new HashMap<>();
 
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
@@ -89,7 +95,7 @@ public final class PatternMiner {
         }
         pattern = pattern.current();
         if (pattern.hintCountAtMergeCheck() != hints.size()) {
-            // What other patterns have taught since can suffice for a merge.
+            // Hints learned from other patterns since the last check may enable a merge.
             pattern = mergeAll(pattern, false);
         }
         pattern.markUsed(++messageCount);
@@ -101,7 +107,7 @@ public final class PatternMiner {
         return masker.tokens();
     }
 
-    /** Continues with a pattern that another miner has learned. */
+    /** Restores a pattern from its stored state. */
     LogPattern restore(long id, String tokenizedTemplate, LogPattern.Stored stored) {
         LogPattern pattern = new LogPattern(id, tokenizedTemplate, stored);
         createdCount = Math.max(createdCount, pattern.number() + 1);
@@ -114,7 +120,7 @@ public final class PatternMiner {
         return pattern;
     }
 
-    /** About how much heap it uses. */
+    /** The estimated heap usage. */
     long bytes() {
         return patternBytes
                 + mergedBytes
@@ -124,7 +130,7 @@ public final class PatternMiner {
                 + (long) byLayout.size() * LAYOUT_BYTES;
     }
 
-    /** About how much it would use after an eviction of nothing. */
+    /** The estimated heap usage after rebuilding the indexes without evicting any pattern. */
     long retainedBytes() {
         return patterns.stream().mapToLong(PatternMiner::retainedBytes).sum()
                 + similarIndex.bytes()
@@ -165,7 +171,11 @@ public final class PatternMiner {
         return mergeAll(diff == null ? pattern : merge(diff, pattern), diff == null);
     }
 
-    /** @param hasNoSimilar whether that search has just failed for it */
+    /**
+     * Merges repeatedly until no merge applies.
+     *
+     * @param hasNoSimilar whether the similarity search has just failed for this pattern
+     */
     private LogPattern mergeAll(LogPattern first, boolean hasNoSimilar) {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
@@ -200,7 +210,7 @@ public final class PatternMiner {
         return byLayout.computeIfAbsent(PatternMergeCandidates.layoutHash(tokens), layout -> new PatternMergeCandidates());
     }
 
-    /** Lets messages find a pattern. Its first message always does, so no other pattern gets its id. */
+    /** Adds a pattern to the lookup tables. Its first message always maps to it, so no other pattern can get its id. */
     private void index(LogPattern pattern) {
         if (pattern.isVersion0()) {
             version0.add(pattern);
@@ -253,7 +263,7 @@ public final class PatternMiner {
         retiredListener.accept(pattern);
     }
 
-    /** Frees a quarter of the memory at once, so that the sorting is rare. */
+    /** Evicts in LRU order down to 3/4 of the limit, to amortize the sort. */
     private void evictOldest() {
         List<LogPattern> byAge = new ArrayList<>(patterns);
         byAge.sort(Comparator.comparingLong(LogPattern::lastUse));
@@ -264,7 +274,9 @@ public final class PatternMiner {
         evict(byAge.subList(0, count));
     }
 
-    /** Forgets these patterns, and the messages that can find their pattern again by its tokens. */
+    /**
+     * Removes these patterns and rebuilds the indexes, dropping cached message hashes that token matching can recover.
+     */
     void evict(List<LogPattern> victims) {
         for (LogPattern pattern : victims) {
             patternBytes -= pattern.bytes();

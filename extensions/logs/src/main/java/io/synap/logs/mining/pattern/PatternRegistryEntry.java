@@ -4,15 +4,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pattern in a {@link LogPatternRegistry}. Its statistics are objects while it is open, and compressed otherwise. {@link PatternRegistryTable} opens
- * and closes it. Confined to the registry's thread.
+ * A pattern in a {@link LogPatternRegistry}. An entry is either open, with its statistics decoded, or closed, with them
+ * compressed. {@link PatternRegistryTable} opens and closes entries. Confined to the registry's thread.
  */
 final class PatternRegistryEntry {
     /** An open pattern's decoded state, ready for the next entry. */
     static final class OpenState {
         final PatternStatistics statistics;
         final LogPatternRegistry.Mined mined;
-        /** The positions of its variables, as bits. */
+        /** A bit mask of the variable positions. */
         final long variables;
 
         private OpenState(PatternStatistics statistics, LogPatternRegistry.Mined mined, long variables) {
@@ -22,24 +22,24 @@ final class PatternRegistryEntry {
         }
     }
 
-    /** The ids of further patterns that it replaces lead nowhere. */
+    /** The most former ids that redirect to this pattern. Further ids no longer resolve. */
     private static final int FORMER_IDS_MAX = 256;
 
-    /** The object, its entry in the registry's table and the header of its array. */
+    /** The estimated heap size of the object, its table entry and its array header. */
     private static final int FIXED_BYTES = 136;
 
     private static final int OPEN_BYTES = 150;
     private static final byte[] EMPTY = {};
 
     final long id;
-    /** The id of the pattern whose split has made it; else empty. */
+    /** The id of the pattern that this one was split from; otherwise empty. */
     final String splitFrom;
-    /** Null if a split has made it. */
+    /** The miner's pattern; null for an entry created by a split. */
     @Nullable
     LogPattern pattern;
 
     long lastUse;
-    /** As {@link PatternRegistryTable} has counted them. */
+    /** The heap size last recorded by {@link PatternRegistryTable}. */
     int bytes;
 
     boolean isStored;
@@ -131,7 +131,7 @@ final class PatternRegistryEntry {
         return SmallHashSets.indexOf(formerIds, formerId) >= 0;
     }
 
-    /** Gives it a wider template. It must be open. */
+    /** Replaces the template with a more general one. This entry must be open. */
     void widen(String wider) {
         PatternStatistics statistics = statistics();
         statistics.widen(tokenizedTemplate, wider);
@@ -139,7 +139,7 @@ final class PatternRegistryEntry {
         open = newOpenState(statistics);
     }
 
-    /** Takes over the entries and the ids of a narrower pattern. It must be open. */
+    /** Takes over the statistics and ids of a more specific pattern. This entry must be open. */
     void absorb(PatternRegistryEntry other) {
         PatternStatistics otherStatistics = other.statistics();
         otherStatistics.widen(other.tokenizedTemplate, tokenizedTemplate);
@@ -148,7 +148,7 @@ final class PatternRegistryEntry {
         Arrays.stream(other.formerIds).forEach(this::addFormerId);
     }
 
-    /** Forgets its entries, and continues with another miner. It must be open. */
+    /** Clears the statistics and registers the pattern with another miner. This entry must be open. */
     void restart(PatternMiner miner) {
         open = newOpenState(new PatternStatistics());
         pattern = pattern == null ? null : miner.restore(id, tokenizedTemplate, pattern.toStored());
@@ -159,7 +159,7 @@ final class PatternRegistryEntry {
         return open == null ? closedCount : open.statistics.count();
     }
 
-    /** A copy unless it is open. */
+    /** Returns the live statistics of an open entry, or a decompressed copy for a closed one. */
     PatternStatistics statistics() {
         if (open != null) {
             return open.statistics;
@@ -167,7 +167,7 @@ final class PatternRegistryEntry {
         return compressedStatistics.length == 0 ? new PatternStatistics() : PatternStatistics.decompress(compressedStatistics);
     }
 
-    /** Null if it is closed. */
+    /** Returns null while the statistics are compressed. */
     @Nullable
     OpenState openStateOrNull() {
         return open;
@@ -192,7 +192,7 @@ final class PatternRegistryEntry {
         open = null;
     }
 
-    /** The heap that it takes beside the miner's pattern. */
+    /** The estimated heap size, excluding the miner's pattern. */
     int estimateBytes() {
         return FIXED_BYTES
                 + formerIds.length * Long.BYTES

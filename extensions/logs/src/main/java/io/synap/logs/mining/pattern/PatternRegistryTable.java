@@ -22,7 +22,7 @@ final class PatternRegistryTable {
     private final long openBytesMax;
     private final Map<Long, PatternRegistryEntry> byId = new HashMap<>();
     private final Map<String, List<PatternRegistryEntry>> bySplitFrom = new HashMap<>();
-    /** The one that was opened first is closed first. */
+    /** The entries with decoded statistics. They are closed in FIFO order. */
     private final SequencedSet<PatternRegistryEntry> open = new LinkedHashSet<>();
 
     private Set<PatternRegistryEntry> changed = new LinkedHashSet<>();
@@ -43,7 +43,7 @@ final class PatternRegistryTable {
         return byId.values();
     }
 
-    /** Those that the split of this one has made. */
+    /** Returns the patterns created by splitting this one. */
     List<PatternRegistryEntry> splitChildren(PatternRegistryEntry trackedPattern) {
         return bySplitFrom.getOrDefault(SmallHashSets.toId(trackedPattern.id), List.of());
     }
@@ -93,7 +93,7 @@ final class PatternRegistryTable {
         return state;
     }
 
-    /** Closes a tracked pattern if the open ones take more than this, and returns whether it has. */
+    /** Closes the oldest open pattern if open patterns exceed the byte limit, and returns whether one was closed. */
     boolean closeOldestIfAbove(long bytesMax) {
         if (openBytes <= bytesMax) {
             return false;
@@ -125,7 +125,7 @@ final class PatternRegistryTable {
             trackedPattern.isStored = true;
         }
         Set<String> ids = removed.stream().map(SmallHashSets::toId).collect(Collectors.toSet());
-        // Cleared sets would keep their largest tables.
+        // Allocate fresh sets, because clear() would keep their peak capacity.
         changed = new LinkedHashSet<>();
         removed = new HashSet<>();
         return new LogPatternRegistry.Changes(stored, ids, evicted);

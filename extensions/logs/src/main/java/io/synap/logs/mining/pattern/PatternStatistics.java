@@ -17,13 +17,13 @@ import net.jpountz.lz4.LZ4DecompressorWithLength;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * The statistics of a pattern's entries. All are bounded. Most patterns are kept in their stored form, so that is
- * small: JSON arrays, compressed with LZ4. A later version can add elements at their ends. Confined to one thread.
+ * Bounded statistics of a pattern's entries. Most patterns stay serialized, so the format is compact: LZ4-compressed
+ * JSON arrays, to which later versions can append elements. Confined to one thread.
  */
 final class PatternStatistics {
     record Example(long timeMs, String text) {}
 
-    /** The further variables of a template have no statistics. */
+    /** The most variables per template that get statistics. */
     static final int VARIABLES_MAX = 16;
 
     private static final int EXAMPLES_MAX = 3;
@@ -33,28 +33,28 @@ final class PatternStatistics {
             new LZ4CompressorWithLength(LZ4Factory.fastestInstance().fastCompressor());
     private static final LZ4DecompressorWithLength DECOMPRESSOR =
             new LZ4DecompressorWithLength(LZ4Factory.fastestInstance().safeDecompressor());
-    /** Their order is stored. */
+    /** The order of the levels is part of the stored format. */
     private static final List<String> LEVELS = PatternSummary.LEVELS;
 
     private final long[] levels = new long[LEVELS.size()];
     private final PatternTimeline timeline = new PatternTimeline();
-    /** The first one, and recent ones. */
+    /** The first example, followed by recent ones. */
     private final List<Example> examples = new ArrayList<>(1);
 
     private final List<PatternVariableStats> variables = new ArrayList<>(0);
-    /** Those of {@link #variables}, as bits. */
+    /** A bit mask of the token positions of {@link #variables}. */
     private long positions;
 
     private long count;
     private long firstMillis;
     private long lastMillis;
-    /** In which the last example was received. */
+    /** The epoch minute in which the last example was received. */
     private long exampleMinute;
 
     void add(long timeMillis, long receivedMillis, String level, String body) {
         long time = timeMillis <= 0 ? receivedMillis : timeMillis;
         timeline.add(time, receivedMillis);
-        // A time in the future would stay the last one.
+        // Ignore a far-future timestamp, which would freeze the last-seen time.
         long seenMillis = time - receivedMillis > PatternTimeline.NEAR_MILLIS ? receivedMillis : time;
         addOccurrences(seenMillis, seenMillis, 1);
         levels[Math.max(0, LEVELS.indexOf(level))]++;
@@ -131,7 +131,7 @@ final class PatternStatistics {
         }
     }
 
-    /** Adds all but the variables. */
+    /** Merges all statistics except those of variables. */
     void addCounts(PatternStatistics other) {
         if (other.count > 0) {
             addOccurrences(other.firstMillis, other.lastMillis, other.count);
@@ -143,7 +143,7 @@ final class PatternStatistics {
         other.examples.reversed().forEach(this::addExample);
     }
 
-    /** Adds those of a pattern with the same variables, which must not be used afterwards. */
+    /** Merges the statistics of a pattern with the same variables. The argument must not be used afterwards. */
     void addAll(PatternStatistics other) {
         addCounts(other);
         long rest = other.positions;
@@ -165,7 +165,7 @@ final class PatternStatistics {
         return lastMillis;
     }
 
-    /** The counts of those that were seen, by their texts. */
+    /** Returns the non-zero entry counts by level name. */
     Map<String, Long> levels() {
         Map<String, Long> countsByLevel = new LinkedHashMap<>();
         for (int i = 0; i < levels.length; i++) {

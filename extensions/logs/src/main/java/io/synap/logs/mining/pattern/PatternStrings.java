@@ -8,7 +8,7 @@ final class PatternStrings {
 
     private PatternStrings() {}
 
-    /** A part of a text. If it is too long, its start and an ellipsis. */
+    /** Returns a substring, truncated with an ellipsis if it exceeds the limit. */
     static String truncate(String text, int from, int to, int charsMax) {
         if (to - from <= charsMax) {
             return text.substring(from, to);
@@ -16,7 +16,10 @@ final class PatternStrings {
         return TextTruncation.truncate(text.substring(from, from + charsMax), charsMax - 3) + "...";
     }
 
-    /** Ids and stored statistics follow from it, so this function must never change. */
+    /**
+     * Seeded FNV-1a with a final bit mix. Pattern ids and stored statistics depend on this function, so it must never
+     * change.
+     */
     static long hash(long seed, String text) {
         long hash = seed ^ 0xCBF29CE484222325L;
         for (int i = 0; i < text.length(); i++) {
@@ -27,7 +30,7 @@ final class PatternStrings {
         return hash ^ hash >>> 32;
     }
 
-    /** The heap that it takes. */
+    /** The estimated heap size of a string. */
     static int bytes(String text) {
         int combinedBits = 0;
         for (int i = 0; i < text.length(); i++) {

@@ -8,14 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pattern as lists show it. Immutable.
+ * A pattern as shown in lists. Immutable.
  *
- * @param firstSeenMs null if it has no entries, as an edited one can after the records were mined again
- * @param severity the most severe of its levels
- * @param levels how many entries had each
- * @param merged whether a user has merged it from several
- * @param splitVariable the variable at which a user has split it, from 1
- * @param splitFrom the id of the pattern whose split has made it
+ * @param firstSeenMs null if it has no entries, which can happen to an edited pattern after re-mining
+ * @param severity the most severe level seen
+ * @param levels the entry count per level
+ * @param merged whether a user merged it from several patterns
+ * @param splitVariable the 1-based index of the variable at which a user split it
+ * @param splitFrom the id of the pattern that it was split from
  */
 public record PatternSummary(
         String id,
@@ -30,11 +30,11 @@ public record PatternSummary(
         boolean merged,
         @Nullable Long splitVariable,
         @Nullable String splitFrom) {
-    /** The least severe first. */
+    /** The level names, least severe first. */
     public static final List<String> LEVELS =
             Arrays.stream(LogEntryLevel.values()).map(LogEntryLevel::text).toList();
 
-    /** @param parts one, or those of a merged pattern */
+    /** @param parts a single pattern, or all parts of a merged pattern */
     static PatternSummary of(List<StoredPattern.Head> parts) {
         StoredPattern.Head head = parts.getFirst();
         Map<String, Long> levels = new LinkedHashMap<>();

@@ -12,34 +12,41 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts over time, in a bounded number of buckets. An entry counts in a minute; when there are too many minutes, some
- * become an hour, and so on. Entries have three lanes by the distance of their time from their receipt, and no lane
- * takes capacity from another. So wrong clocks and old files leave the present as it is. Confined to one thread.
+ * Entry counts over time in a bounded number of buckets. Entries are counted per minute; when a tier is full, minutes
+ * roll up into hours, hours into days, and so on. Each entry goes to one of three lanes by the skew between its
+ * timestamp and its receive time. Lanes have separate capacity, so wrong clocks and old files do not coarsen recent
+ * data. Confined to one thread.
  */
 final class PatternTimeline {
-    /** Buckets can overlap, but each entry is in one. */
+    /** Buckets can overlap, but each entry is counted in exactly one. */
     record Bucket(long startMs, long widthMs, long count) {}
 
-    /** More than any two time zones differ. */
+    /** The largest plausible timestamp skew. It exceeds the difference between any two time zones. */
     static final long NEAR_MILLIS = Duration.ofHours(27).toMillis();
 
     private static final long MINUTE_MILLIS = 60_000;
     private static final long AHEAD_MILLIS = 5 * MINUTE_MILLIS;
 
-    /** A minute, an hour, a day, 30 days, 360 days, and a century, of which an int holds 42. */
+    /**
+     * The bucket width of each tier: a minute, an hour, a day, 30 days, 360 days and a century. An int of minutes spans
+     * 42 century buckets.
+     */
     private static final int[] WIDTH_MINUTES = {1, 60, 1_440, 43_200, 518_400, 51_840_000};
 
     private static final int[] BUCKETS_MAX = {150, 90, 75, 30, 15, Integer.MAX_VALUE};
     private static final int TIERS = WIDTH_MINUTES.length;
 
-    /** The oldest buckets of these lanes become wider. */
+    /** This lane and {@link #LANE_AHEAD} roll up their oldest buckets first. */
     private static final int LANE_CURRENT = 0;
 
     private static final int LANE_AHEAD = 1;
-    /** The buckets with the fewest entries become wider, because stray times are few and a file has many. */
+    /**
+     * This lane rolls up its smallest buckets first, because stray timestamps are rare, while an old file has many
+     * entries.
+     */
     private static final int LANE_FAR = 2;
 
-    /** By lane and tier. */
+    /** The buckets, indexed by {@code lane * TIERS + tier}. */
     private final @Nullable SortedCountMap[] tiers = new SortedCountMap[(LANE_FAR + 1) * TIERS];
 
     void add(long timeMillis, long receivedMillis) {
@@ -69,7 +76,7 @@ final class PatternTimeline {
         }
     }
 
-    /** The first of the buckets that make the wider one with the fewest entries. */
+    /** Returns the start index of the roll-up group with the fewest entries. */
     private static int smallestGroupStart(SortedCountMap buckets, int ratio) {
         int smallestGroupStart = 0;
         long least = Long.MAX_VALUE;
@@ -114,7 +121,7 @@ final class PatternTimeline {
         }
     }
 
-    /** Those with entries, the earliest first. */
+    /** Returns the non-empty buckets, earliest first. */
     List<Bucket> buckets() {
         Map<Bucket, Long> counts =
                 new TreeMap<>(Comparator.comparingLong(Bucket::startMs).thenComparingLong(bucket -> -bucket.widthMs()));

@@ -1,15 +1,15 @@
 package io.synap.logs.mining.pattern;
 
 /**
- * The first few tokens that some patterns of one layout have at each position. It tells where they have too few for a variable.
- * Confined to the miner's thread.
+ * Tracks the first few distinct tokens at each position across patterns of one layout, to find positions with too few
+ * to be a variable. Confined to the miner's thread.
  */
 final class PatternTokenCardinality {
     /**
-     * Positions, as bits.
+     * Bit masks of low-cardinality positions.
      *
-     * @param unmergeable where no merge is possible
-     * @param mergeableAlone of which a merge can have one at most
+     * @param unmergeable positions at which merged patterns must not differ
+     * @param mergeableAlone positions of which a merge may cover at most one
      */
     record States(long unmergeable, long mergeableAlone) {
         static final States NONE = new States(0, 0);

@@ -5,12 +5,14 @@ import java.util.Set;
 
 /** The words that were values of a variable, which are probably values in other patterns too. Confined to the miner's thread. */
 final class PatternVariableHints {
-    /** Further ones are not learned; their patterns then need the usual evidence. */
+    /** The most hints that are learned. Without a hint, a merge needs the usual evidence. */
     private static final int COUNT_MAX = 3_072;
 
     private static final int PATTERN_VALUES_MAX = 12;
 
-    /** Their spellings. Each pattern keeps what it has taught, so that it is stored with it. */
+    /**
+     * The hashes of the words. Each pattern also keeps the hints it contributed, so that they are persisted with it.
+     */
     private final Set<Long> wordHashes = new HashSet<>();
 
     /** Learns the words that a narrower pattern or a message has at these positions. The first word is rarely a value. */
@@ -23,7 +25,7 @@ final class PatternVariableHints {
         }
     }
 
-    /** Whether it is a word that looks like a value, or was one. */
+    /** Whether the token looks like a value, or has been seen as one. */
     boolean isValue(int token) {
         return LogMessageTokens.isValue(token)
                 || (LogMessageTokens.isWord(token) && wordHashes.contains((long) LogMessageTokens.wordHash(token)));

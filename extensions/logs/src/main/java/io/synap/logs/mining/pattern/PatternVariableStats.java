@@ -10,8 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values at one position of a pattern. It counts a few exactly. Beyond that, a further value replaces the rarest one
- * (Space-Saving), and a HyperLogLog estimates how many there are. Confined to one thread.
+ * Value statistics for one variable of a pattern. Up to {@link #VALUES_MAX} distinct values are counted exactly. Beyond
+ * that, Space-Saving (Metwally et al., 2005) tracks the most frequent values, and HyperLogLog (Flajolet et al., 2007)
+ * estimates the cardinality. Confined to one thread.
  */
 final class PatternVariableStats {
     /**
@@ -40,9 +41,9 @@ final class PatternVariableStats {
     private static final class Counter {
         String value = "";
         long hash;
-        /** Since it has this value. */
+        /** The occurrences since this counter was assigned its value: a lower bound. */
         long count;
-        /** With the counts of the values that it had before. */
+        /** The Space-Saving count, which includes the values that this counter held before. */
         long weight;
     }
 
@@ -151,7 +152,7 @@ final class PatternVariableStats {
         return bytes;
     }
 
-    /** While it is exact, all else follows from the values and their counts. */
+    /** Serializes the statistics. In exact mode only values and counts are written, because the rest can be derived. */
     void write(JsonGenerator json) throws IOException {
         json.writeStartArray();
         json.writeStartArray();

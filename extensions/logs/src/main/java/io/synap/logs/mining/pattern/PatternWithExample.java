@@ -6,16 +6,16 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A pattern with what it takes to judge its text. Immutable.
+ * A pattern's summary with its ids and an example entry. Immutable.
  *
- * @param ids its own, then those of its parts, then the former ones
- * @param example gives the first entry, or an empty text if it has none; each call decompresses its statistics
+ * @param ids its own id, then its parts' ids, then former ids
+ * @param example supplies the first entry, or an empty string; each call decompresses the statistics
  */
 public record PatternWithExample(PatternSummary summary, List<String> ids, Supplier<String> example) {
     /** A stored pattern of which only the head is read. */
     record Part(StoredPattern.Head head, Supplier<StoredPattern> fullPattern) {}
 
-    /** @param parts one, or those of a merged pattern */
+    /** @param parts a single pattern, or all parts of a merged pattern */
     static PatternWithExample of(List<Part> parts) {
         PatternSummary summary =
                 PatternSummary.of(parts.stream().map(Part::head).toList());

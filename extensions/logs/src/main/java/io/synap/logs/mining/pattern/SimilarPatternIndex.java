@@ -23,7 +23,7 @@ final class SimilarPatternIndex {
     /** Templates that differ in more words of the statement are not compared. */
     private static final int MISSING_WORDS_MAX = 2;
 
-    /** In each, the pattern that was added or matched last is at the end. */
+    /** Each bucket is in LRU order; the most recently added or matched pattern is last. */
     private final Map<Integer, List<LogPattern>> buckets = new HashMap<>();
 
     private List<List<LogPattern>> bucketsOf(LogPattern pattern) {
@@ -50,13 +50,13 @@ final class SimilarPatternIndex {
         }
     }
 
-    /** To be called before its template changes. */
+    /** Removes a pattern. Call this before its template changes. */
     void remove(LogPattern pattern) {
         bucketsOf(pattern).forEach(bucket -> bucket.remove(pattern));
     }
 
-    void retain(Set<LogPattern> kept) {
-        buckets.values().forEach(bucket -> bucket.retainAll(kept));
+    void retain(Set<LogPattern> survivors) {
+        buckets.values().forEach(bucket -> bucket.retainAll(survivors));
         buckets.values().removeIf(List::isEmpty);
     }
 
@@ -89,7 +89,10 @@ final class SimilarPatternIndex {
         return best;
     }
 
-    /** Saves the alignment of the many combinations that a message with states can have. */
+    /**
+     * Whether the first differing tokens are opposites, such as "start" and "stop". This skips aligning the many state
+     * combinations of one message.
+     */
     private static boolean differFirstInOpposites(int[] one, int[] other) {
         int first = one.length == other.length ? Arrays.mismatch(one, other) : -1;
         return first >= 0
@@ -98,10 +101,10 @@ final class SimilarPatternIndex {
                 && !WordClass.LITERAL.contains(one[first]);
     }
 
-    /** The most similar ones first. */
+    /** Returns up to {@link #DIFFS_MAX} patterns to compare, most similar first. */
     private List<LogPattern> candidates(LogPattern pattern) {
         TokenRoles patternRoles = pattern.roles();
-        List<LogPattern> found = new ArrayList<>();
+        List<LogPattern> nearest = new ArrayList<>();
         int[] distances = new int[DIFFS_MAX + 1];
         for (List<LogPattern> bucket : bucketsOf(pattern)) {
             for (int i = bucket.size() - 1; i >= 0; i--) {
@@ -116,19 +119,19 @@ final class SimilarPatternIndex {
                     continue;
                 }
                 int distance = missing * Long.SIZE + Long.bitCount(roles.allWordsFilter() & ~patternRoles.allWordsFilter());
-                int insertIndex = found.size();
+                int insertIndex = nearest.size();
                 while (insertIndex > 0 && distances[insertIndex - 1] > distance) {
                     insertIndex--;
                 }
-                if (insertIndex < DIFFS_MAX && !found.contains(candidate)) {
+                if (insertIndex < DIFFS_MAX && !nearest.contains(candidate)) {
                     System.arraycopy(distances, insertIndex, distances, insertIndex + 1, DIFFS_MAX - insertIndex);
                     distances[insertIndex] = distance;
-                    found.add(insertIndex, candidate);
-                    found.subList(Math.min(found.size(), DIFFS_MAX), found.size())
+                    nearest.add(insertIndex, candidate);
+                    nearest.subList(Math.min(nearest.size(), DIFFS_MAX), nearest.size())
                             .clear();
                 }
             }
         }
-        return found;
+        return nearest;
     }
 }

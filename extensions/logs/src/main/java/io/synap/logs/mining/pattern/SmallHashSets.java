@@ -3,7 +3,7 @@ package io.synap.logs.mining.pattern;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** Small sets of hashes as arrays, which are never changed, and a hash as the id of a pattern. */
+/** Small copy-on-write sets of hashes stored as arrays, and conversion between a hash and a pattern id. */
 final class SmallHashSets {
     static final long[] NONE = {};
 
@@ -17,7 +17,7 @@ final class SmallHashSets {
         return HexFormat.fromHexDigitsToLong(id, 1, id.length());
     }
 
-    /** -1 if it is absent. */
+    /** Returns the value's index, or -1 if it is absent. */
     static int indexOf(long[] set, long value) {
         for (int i = 0; i < set.length; i++) {
             if (set[i] == value) {
@@ -27,7 +27,7 @@ final class SmallHashSets {
         return -1;
     }
 
-    /** A full set stays as it is. */
+    /** Returns the set with the value added. A full set is returned unchanged. */
     static long[] with(long[] set, long value, int sizeMax) {
         if (set.length >= sizeMax || indexOf(set, value) >= 0) {
             return set;

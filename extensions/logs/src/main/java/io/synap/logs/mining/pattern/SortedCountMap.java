@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Counts by key, in the order of the keys. Its owner bounds it. Confined to one thread. */
+/** A map from int keys to counts, backed by sorted arrays. The caller bounds its size. Confined to one thread. */
 final class SortedCountMap {
     private int[] keys = new int[2];
     private long[] counts = new long[2];
@@ -23,7 +23,10 @@ final class SortedCountMap {
         return counts[index];
     }
 
-    /** As {@link Arrays#binarySearch}. Times mostly have the last key, or a later one. */
+    /**
+     * Like {@link Arrays#binarySearch}, with a fast path for keys at or after the last one, which is typical of
+     * timestamps.
+     */
     int find(int key) {
         if (size == 0 || key > keys[size - 1]) {
             return -size - 1;
@@ -47,7 +50,7 @@ final class SortedCountMap {
         counts[index] = count;
     }
 
-    /** Removes those between two indexes, and returns their sum. */
+    /** Removes the entries in an index range and returns the sum of their counts. */
     long remove(int from, int to) {
         long sum = 0;
         for (int i = from; i < to; i++) {
@@ -76,7 +79,7 @@ final class SortedCountMap {
         return 60 + keys.length * (Integer.BYTES + Long.BYTES);
     }
 
-    /** An array with two numbers for each: the distance from the key before, and the count. */
+    /** Writes a flat array of (key delta, count) pairs. */
     void write(JsonGenerator json) throws IOException {
         json.writeStartArray();
         for (int i = 0; i < size; i++) {

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * @param mined null for a pattern that a split has made
  * @param statistics as {@link PatternStatistics#compress} gives them
  */
-@SuppressWarnings("ArrayRecordComponent") // It is only written and read.
+@SuppressWarnings("ArrayRecordComponent") // only serialized, never compared
 record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statistics) {
     /**
-     * The summary. It comes first, so that lists need not read the rest.
+     * The summary, serialized first so that listings can skip the rest.
      *
-     * @param pieces as {@link TokenizedTemplate} has them
-     * @param formerIds of the patterns that it has replaced
-     * @param splitFrom the id of the pattern whose split has made it; else empty
+     * @param pieces the template, encoded as in {@link TokenizedTemplate}
+     * @param formerIds the ids of the patterns that this one replaced
+     * @param splitFrom the id of the pattern that it was split from; otherwise empty
      */
     record Head(
             String id,
@@ -48,7 +48,10 @@ record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statis
         return SnakeCaseJson.read(stored, StoredPattern.class);
     }
 
-    /** It ends with a line feed. A room then hands it out as text, and does not parse it at each reading. */
+    /**
+     * Serializes to JSON with a trailing line feed, which makes a room return it as text instead of parsing it on every
+     * read.
+     */
     byte[] write() {
         byte[] json = SnakeCaseJson.write(this);
         byte[] line = Arrays.copyOf(json, json.length + 1);

@@ -22,7 +22,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads the patterns that the worker has stored for a project. Each method reads all once, and keeps few. Immutable. */
+/**
+ * Reads the patterns that the worker has stored for a project. Methods stream over the stored patterns and generally
+ * retain few of them. Immutable.
+ */
 public final class StoredPatternReader {
     private record Part(String id, String template, long count, List<PatternVariableStats.Summary> variables) {}
 
@@ -35,7 +38,9 @@ public final class StoredPatternReader {
 
     private static final Pattern ID = Pattern.compile("p[0-9a-f]{16}");
 
-    /** A pattern that is busy or was just edited is among so many latest events. */
+    /**
+     * The number of latest events searched before a full scan. Frequent and recently edited patterns are among them.
+     */
     private static final int RECENT_EVENTS = 400;
 
     private final Supplier<Stream<byte[]>> stored;
@@ -52,11 +57,7 @@ public final class StoredPatternReader {
         this.recent = recent;
     }
 
-    /**
-     * Returns a text that can be the id of a pattern.
-     *
-     * @throws SynapException PATTERN_NOT_FOUND
-     */
+    /** Validates the syntax of a pattern id and returns the id. @throws SynapException PATTERN_NOT_FOUND */
     public static String checkId(String id) {
         if (!isId(id)) {
             throw notFound(id);
@@ -74,7 +75,7 @@ public final class StoredPatternReader {
                 "no pattern has the id '" + PatternStrings.truncate(id, 0, id.length(), 64) + "'");
     }
 
-    /** All patterns. One that changes during the reading can appear again later, and then that form counts. */
+    /** Streams all patterns. A pattern that changes during the scan can appear twice; the later version wins. */
     public Stream<PatternSummary> summaries() {
         return summaries(stored.get().map(StoredPattern::readHead));
     }
@@ -115,11 +116,7 @@ public final class StoredPatternReader {
         return groupMergedParts(all, PatternWithExample.Part::head).map(PatternWithExample::of);
     }
 
-    /**
-     * The pattern to which an id leads.
-     *
-     * @throws SynapException PATTERN_NOT_FOUND
-     */
+    /** Returns the pattern that an id resolves to. @throws SynapException PATTERN_NOT_FOUND */
     public PatternWithExample getWithExample(String id) {
         return withExample(existingParts(id));
     }
@@ -139,7 +136,7 @@ public final class StoredPatternReader {
         return groupMergedParts(heads, head -> head).map(PatternSummary::of);
     }
 
-    /** Each pattern alone, and the parts of a merged one together. */
+    /** Groups the parts of each merged pattern. Every other pattern forms a group of one. */
     private static <T> Stream<List<T>> groupMergedParts(Stream<T> patterns, Function<T, StoredPattern.Head> headOf) {
         Map<String, T> parts = new TreeMap<>();
         Stream<List<T>> plain = patterns.mapMulti((pattern, out) -> {
@@ -148,7 +145,7 @@ public final class StoredPatternReader {
                 out.accept(List.of(pattern));
             }
         });
-        // The merged ones are complete only after all others.
+        // Merged patterns come last, because their parts are complete only after the whole scan.
         Stream<List<T>> merged = Stream.of(parts)
                 .flatMap(all -> all.values().stream()
                         .collect(Collectors.groupingBy(
@@ -166,16 +163,12 @@ public final class StoredPatternReader {
         return parts;
     }
 
-    /**
-     * All that is known about the pattern to which an id leads.
-     *
-     * @throws SynapException PATTERN_NOT_FOUND
-     */
+    /** Returns the full details of the pattern that an id resolves to. @throws SynapException PATTERN_NOT_FOUND */
     public ObjectNode details(String id) {
         return details(id, pattern -> SnakeCaseJson.MAPPER.valueToTree(pattern.summary()));
     }
 
-    /** @param view gives the fields that lists have too */
+    /** @param view renders the summary fields shared with listings */
     public ObjectNode details(String id, Function<PatternWithExample, ObjectNode> view) {
         List<StoredPattern> parts = existingParts(id);
         ObjectNode json = view.apply(withExample(parts));
@@ -221,7 +214,10 @@ public final class StoredPatternReader {
         return ids;
     }
 
-    /** The pattern that an id leads to, or all its parts by id; empty if there is none. */
+    /**
+     * Returns the pattern that an id resolves to, or all parts of a merged pattern in id order; empty for an unknown
+     * id.
+     */
     private List<StoredPattern> parts(String id) {
         List<StoredPattern> parts = parts(id, recent.get());
         boolean isComplete = parts.size() == 1
@@ -243,18 +239,18 @@ public final class StoredPatternReader {
                 candidates.compute(head.id(), (key, previous) -> isCandidate ? StoredPattern.read(pattern) : null);
             }
         });
-        StoredPattern found = candidates.getOrDefault(
+        StoredPattern resolved = candidates.getOrDefault(
                 id,
                 candidates.values().stream()
                         .filter(pattern -> pattern.head().formerIds().contains(id))
                         .findFirst()
                         .orElse(null));
-        if (found == null) {
+        if (resolved == null) {
             return List.of();
         }
-        String mergedId = found.head().editsOrNone().mergedInto();
+        String mergedId = resolved.head().editsOrNone().mergedInto();
         return mergedId.isEmpty()
-                ? List.of(found)
+                ? List.of(resolved)
                 : candidates.values().stream()
                         .filter(pattern -> pattern.head().editsOrNone().mergedInto().equals(mergedId))
                         .toList();

@@ -69,7 +69,7 @@ final class TemplateDiff {
 
     private record Hunk(Side existing, Side other) {}
 
-    // The common words that a hunk needs, by what it has.
+    // Hunk costs by content type. A cost is the number of common words required to merge despite the hunk.
     private static final int COST_VALUE = 1;
     private static final int COST_WORD_FOR_VARIABLE = 2;
     private static final int COST_NAME = 3;
@@ -77,7 +77,7 @@ final class TemplateDiff {
     private static final int COST_WORD = 8;
     private static final int COST_PROHIBITIVE = 1_000;
 
-    /** In a shorter message, true and false are its subject. */
+    /** The token count from which true and false are mere flag values. In a shorter message they distinguish events. */
     private static final int RECORD_TOKENS_MIN = 16;
 
     /** With fewer common words, another key suggests another statement. */
@@ -118,7 +118,10 @@ final class TemplateDiff {
         return alignment;
     }
 
-    /** For each token, its index in the heaviest common subsequence of the constants of both; else -1. */
+    /**
+     * Computes a weighted longest common subsequence of the constants. Returns each left token's index in
+     * {@code right}, or -1.
+     */
     private static int[] align(int[] left, int end, int[] right, int otherEnd) {
         if (end > 0 && otherEnd > 0 && LogMessageTokens.isMark(left[end - 1]) && left[end - 1] == right[otherEnd - 1]) {
             // The last bracket must not pair with an inner one.
@@ -177,7 +180,8 @@ final class TemplateDiff {
         totalCost = COST_VALUE;
         for (Hunk hunk : hunks) {
             int cost = hunkCost(hunk.existing(), hunk.other());
-            // Any number of values can differ, but doubts add up.
+            // Cheap hunks count only by their maximum, so any number of values can differ. Costs from COST_NAME up
+            // accumulate.
             totalCost = Math.max(totalCost, cost) + (Math.min(totalCost, cost) >= COST_NAME ? Math.min(totalCost, cost) : 0);
         }
     }
@@ -197,7 +201,7 @@ final class TemplateDiff {
         return addsKey ? Math.max(cost, costRequiringThirdTemplate()) : cost;
     }
 
-    /** Too many for {@link #isCertain}, but not for {@link #isLikely}. */
+    /** A cost that fails {@link #isCertain} but still passes {@link #isLikely}. */
     private int costRequiringThirdTemplate() {
         return commonWords + 1;
     }
@@ -206,12 +210,12 @@ final class TemplateDiff {
         return left.count('=') != right.count('=') && (left.statementWords() | right.statementWords()) != 0;
     }
 
-    /** Whether it has a variable beside the value of a key. */
+    /** Whether the side is a learned wildcard that covers more than the value of one key. */
     private static boolean absorbsKeys(Side side) {
         return isLearnedWildcard(side) && (side.length() > 1 || side.precedingToken() != '=');
     }
 
-    /** Whether they say that different things have happened, even in the place of a value. */
+    /** Whether the two sides report different outcomes, even in a value position. */
     private static boolean areDifferentOutcomes(Side left, Side right) {
         boolean areWords = left.length() == 1 && right.length() == 1 && left.variableCount() + right.variableCount() == 0;
         return addsFailure(left, right)
@@ -243,7 +247,7 @@ final class TemplateDiff {
                 && side.to() == side.pattern().tokens().length;
     }
 
-    /** The common words that are needed to take one side as a value in the place of the other one. */
+    /** The cost of treating one side as a value that replaces the opposite side. */
     private int substitutionCost(Side side, Side opposite) {
         TokenRoles roles = side.pattern().roles();
         long plain = side.statementWords() & ~roles.names();
@@ -278,17 +282,17 @@ final class TemplateDiff {
         return existing;
     }
 
-    /** Whether these two templates suffice to merge them. */
+    /** Whether these two templates alone are enough evidence to merge. */
     boolean isCertain() {
         return totalCost <= commonWords;
     }
 
-    /** Whether a third template that differs at the same places suffices. */
+    /** Whether a merge is justified once a third template differs at the same positions. */
     boolean isLikely() {
         return totalCost <= 2 * commonWords;
     }
 
-    /** Where the hunks start in the other template, as bits. */
+    /** Returns a bit mask of the hunks' start positions in the other template. */
     long hunkPositions() {
         long hunkPositions = 0;
         for (Hunk hunk : hunks) {
@@ -297,7 +301,7 @@ final class TemplateDiff {
         return hunkPositions;
     }
 
-    /** Whether the known template has only variables where they differ, so that it need not change. */
+    /** Whether the existing template already has variables at every difference, so it need not change. */
     boolean isCovered() {
         return hunks.stream()
                 .allMatch(hunk -> hunk.existing().isWildcard() || hunk.existing().from() == LogMessageTokens.COUNT_MAX);

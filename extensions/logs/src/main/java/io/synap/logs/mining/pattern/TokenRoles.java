@@ -4,23 +4,24 @@ import static io.synap.logs.mining.pattern.LogMessageTokens.isVariable;
 import static io.synap.logs.mining.pattern.LogMessageTokens.isWord;
 
 /**
- * What the form and the place of each word of a template say: whether it is a value or a part of the log statement. Each role is a set
- * of positions, as bits. Immutable.
+ * Classifies each template token by its form and position, as a value or as literal text of the log statement. Each
+ * role is a bit mask of positions. Immutable.
  *
- * @param values tokens where programs print values: after an equals sign, in brackets, in a field of a separated list
+ * @param values tokens where programs print values: after an equals sign, in brackets, in a field of a delimited
+ *     list
  * @param names words that look like identifiers, or follow a label such as "user"
- * @param events words that say what happened, such as verbs
- * @param fixed what must be equal in all messages of a pattern: exception classes, routes, event types
- * @param queryStart where an SQL statement starts, which extends to the end; the token count if there is none
- * @param requiredWordsFilter a Bloom filter of the words that another message of the statement almost certainly has
+ * @param events words that describe the event, such as verbs
+ * @param fixed tokens that must be equal in all messages of a pattern: exception classes, routes, event types
+ * @param queryStart the start of a trailing SQL statement; the token count if there is none
+ * @param requiredWordsFilter a Bloom filter of the words that every message of the statement almost certainly has
  * @param allWordsFilter a Bloom filter of all words
  */
 record TokenRoles(
         long words, long values, long names, long events, long fixed, int queryStart, long requiredWordsFilter, long allWordsFilter) {
-    /** From so many key=value pairs on, a message is a record, in which keys can be optional. */
+    /** A message with at least this many key=value pairs is a record, whose keys can be optional. */
     private static final int RECORD_PAIRS_MIN = 3;
 
-    /** From so many separators without a blank on, a message is a list of fields. */
+    /** A message with at least this many separators not followed by a space is a delimited list of fields. */
     private static final int SEPARATORS_MIN = 6;
 
     static TokenRoles of(int[] tokens, String tokenizedTemplate) {
@@ -38,7 +39,7 @@ record TokenRoles(
         private int pairCount;
         private int colonCount;
         private int joinedColonCount;
-        /** The angle brackets that enclose something, as bits. */
+        /** A bit mask of the paired angle brackets. */
         private long angles;
 
         private int separatorCount;
@@ -143,7 +144,7 @@ record TokenRoles(
                             || WordClass.LITERAL.contains(tokens[index]));
         }
 
-        /** As the value of state:idle does. */
+        /** Whether the token follows a key and a colon with no space, like "idle" in "state:idle". */
         private boolean followsJoinedKey(int index) {
             return tokenAt(index - 1) == ':'
                     && isJoined(index)
@@ -197,7 +198,7 @@ record TokenRoles(
             return (tokenAt(index) == ',' || tokenAt(index) == ';' || (tokenAt(index) == '|' && pairCount == 0)) && isJoined(index + 1);
         }
 
-        /** Whether no blank is before the token. */
+        /** Whether the token has no leading space. */
         private boolean isJoined(int index) {
             return index < tokens.length && !tokenTexts[index].startsWith(" ");
         }

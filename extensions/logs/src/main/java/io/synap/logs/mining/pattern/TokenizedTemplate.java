@@ -5,9 +5,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A template with a line feed between the texts of its tokens, so that each position can be found in it. */
+/**
+ * Operations on the stored template encoding, which separates token texts with line feeds to preserve their positions.
+ */
 final class TokenizedTemplate {
-    /** No token contains it. */
+    /** Tokens never contain a line feed. */
     private static final String TOKEN_SEPARATOR = "\n";
 
     private TokenizedTemplate() {}
@@ -24,7 +26,7 @@ final class TokenizedTemplate {
         return tokenized.replace(TOKEN_SEPARATOR, "");
     }
 
-    /** The positions that have a placeholder, as bits. */
+    /** Returns a bit mask of the placeholder positions. */
     static long variables(String tokenized) {
         long variables = 0;
         for (int position = 0, from = 0; from < tokenized.length(); position++) {
@@ -62,7 +64,10 @@ final class TokenizedTemplate {
         return join(texts);
     }
 
-    /** The tokens that these have in common, with a placeholder for each gap. If they have no word in common, the first one. */
+    /**
+     * Returns the tokens common to all templates, with a placeholder for each gap. Falls back to the first template if
+     * they share no word.
+     */
     static String commonTemplate(List<String> patterns) {
         String[] common = patterns.stream()
                 .map(TokenizedTemplate::split)

@@ -33,12 +33,12 @@ final class VariableMasker {
     private int start;
     private int end;
     private boolean hasDottedNames;
-    /** Whether names with dots are words, because the message has no others. */
+    /** Whether dotted names count as words, which applies when the message has no other words. */
     private boolean keepsDottedNames;
 
-    /** Whether a word so far says that something has gone wrong. */
+    /** Whether a failure keyword has been seen in this message. */
     private boolean hasFailure;
-    /** Whether a word so far ends with a small letter. */
+    /** Whether a word ending in a lower-case letter has been seen in this message. */
     private boolean hasLowerCase;
 
     private int openBrackets;
@@ -68,17 +68,17 @@ final class VariableMasker {
         return mask(text, messageStart, true);
     }
 
-    /** Those of the last message. */
+    /** The tokens of the last message. */
     LogMessageTokens tokens() {
         return tokens;
     }
 
-    /** Whether the last message has other tokens in version 0. */
+    /** Whether version 0 rules would tokenize the last message differently. */
     boolean hasStructure() {
         return hasStructure;
     }
 
-    /** The tokens that stored patterns of version 0 have. They must never change. */
+    /** Tokenizes by the version 0 rules. Stored patterns depend on the result, so it must never change. */
     LogMessageTokens maskAsVersion0(String text, int from) {
         return mask(text, from, false);
     }
@@ -117,7 +117,7 @@ final class VariableMasker {
 
     // Each of the following methods adds the tokens that start at an index, and returns the index after them.
 
-    /** Returns its argument if the usual rules apply. */
+    /** Reads a message code, HTTP request or quoted message. Returns {@code from} if none starts here. */
     private int readStructure(int from, char first) {
         if (hasRequest) {
             return charAt(from - 1) == ' ' ? readRequestField(from, first) : from;
@@ -142,7 +142,7 @@ final class VariableMasker {
             return first == '-' && charAt(from + 1) == ' ' ? emitVariable(from, from + 1) : from;
         }
         if (charAt(close + 1) == ' ' && kind(charAt(close + 2)) == DIGIT) {
-            // A duration after them must not join the size before them.
+            // Keep a duration after the quoted fields from collapsing into the size before them.
             tokens.addSegment(close + 2, close + 2, true);
         }
         return close + 1;
@@ -203,7 +203,7 @@ final class VariableMasker {
         }
         int method = runEnd(open + 1);
         if (charAt(method) == ' ' && charAt(method + 1) == '/' && line.indexOf(" HTTP/", method, close + 1) > 0) {
-            // The method of a request says what happened.
+            // Keep the HTTP method as a constant, because it identifies the event.
             tokens.addWord(emitMark(open), method, method);
             return emitMark(emitVariable(method + 1, close));
         }
@@ -249,7 +249,7 @@ final class VariableMasker {
         return true;
     }
 
-    /** The end of the characters that belong together. Two dots end them, and so does a change to or from ideographs. */
+    /** Returns the end of a run of word characters. A run also ends at ".." and at a change to or from ideographs. */
     private int runEnd(int from) {
         boolean ideographs = charAt(from) >= 0x2e80;
         int next = from;
@@ -376,7 +376,9 @@ final class VariableMasker {
                 && (UNITS.contains(line, from, to) || (charAt(from - 4) == ':' && ZONES.contains(line, from, to)));
     }
 
-    /** A name with dots or slashes is a variable, unless it says what happened: a call, an exception or a constant. */
+    /**
+     * A name with dots or slashes is a variable, unless it identifies the event: a call, an exception or a constant.
+     */
     private int readDottedName(int from, int to) {
         hasDottedNames = true;
         boolean isEvent = keepsDottedNames
@@ -431,7 +433,7 @@ final class VariableMasker {
         return last;
     }
 
-    /** Whether it is written as a program's constant is, in a message that is not all capitals. */
+    /** Whether the word is in UPPER_SNAKE_CASE, in a message that is not all upper case. */
     private boolean isUpperCaseConstant(int from, int to) {
         int next = from;
         while (next < to && (Character.isUpperCase(charAt(next)) || charAt(next) == '_')) {

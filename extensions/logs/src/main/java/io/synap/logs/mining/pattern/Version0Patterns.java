@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
  * entries name their ids, so they take precedence over all other patterns. Confined to the miner's thread.
  */
 final class Version0Patterns {
-    /** So many columns before the message can have been a part of it, when the parser did not know the format. */
+    /**
+     * The most header columns to try. A stored pattern can include header columns if the parser did not recognize the
+     * format.
+     */
     private static final int COLUMNS_MAX = 16;
 
     private final VariableMasker masker;
@@ -18,7 +21,7 @@ final class Version0Patterns {
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
     /** The column from which the last line matched, which is tried first. */
     private int lastColumn;
-    /** Whether the last message had a pattern here. */
+    /** Whether the last message matched a version 0 pattern. */
     private boolean lastMessageMatched;
 
     Version0Patterns(VariableMasker masker) {
@@ -50,21 +53,23 @@ final class Version0Patterns {
         return (long) byTokens.size() * PatternMiner.ENTRY_BYTES + (long) byLayout.size() * PatternMiner.LAYOUT_BYTES;
     }
 
-    /** Saves masking each message by the rules of both versions. If it returns null, {@link #find} decides. */
+    /**
+     * A fast path that avoids tokenizing each message under both rule versions. If it returns null, call {@link #find}.
+     */
     @Nullable
     LogPattern findIfLikely(String message) {
-        LogPattern found =
+        LogPattern pattern =
                 lastMessageMatched ? byTokens.get(masker.maskAsVersion0(message, 0).hash()) : null;
-        lastMessageMatched = found != null;
-        return found;
+        lastMessageMatched = pattern != null;
+        return pattern;
     }
 
     /**
-     * The pattern of the message that the masker has just read. Afterwards the masker has the tokens that matched, or else the same
-     * as before.
+     * Finds the pattern of the message that the masker has just tokenized. On a match the masker holds the matching
+     * tokens; otherwise its tokens are unchanged.
      *
-     * @param text the message as the masker has read it, with its code or its request
-     * @param isKnownMiss whether an earlier message with these tokens had no pattern here
+     * @param text the masker's input, including the message code or request
+     * @param isKnownMiss whether an earlier message with these tokens matched no version 0 pattern
      */
     @Nullable
     LogPattern find(String text, String message, String body, boolean isKnownMiss) {
@@ -72,18 +77,18 @@ final class Version0Patterns {
         if (isKnownMiss && !hasStructure) {
             return null;
         }
-        LogPattern found = match(hasStructure ? masker.maskAsVersion0(message, 0) : masker.tokens());
-        lastMessageMatched = found != null;
-        found = found != null || isKnownMiss ? found : matchWithHeader(message, body);
-        // No second pattern may get the id of one of these.
-        return found != null ? found : byTokens.get(masker.mask(text, 0).hash());
+        LogPattern pattern = match(hasStructure ? masker.maskAsVersion0(message, 0) : masker.tokens());
+        lastMessageMatched = pattern != null;
+        pattern = pattern != null || isKnownMiss ? pattern : matchWithHeader(message, body);
+        // Also check the current token hash, so that no other pattern gets a version 0 pattern's id.
+        return pattern != null ? pattern : byTokens.get(masker.mask(text, 0).hash());
     }
 
     private @Nullable LogPattern matchWithHeader(String message, String body) {
         int lineEnd = body.indexOf('\n');
         String line = lineEnd < 0 ? body : body.substring(0, lineEnd);
         int messageStart = line.indexOf(message);
-        // The message of an auditd record started later.
+        // In version 0, the message of an auditd record starts at a later column.
         int last = messageStart < 0 || line.contains(" msg=audit(") ? line.length() - 1 : messageStart;
         int[] starts = new int[COLUMNS_MAX];
         int count = 0;
@@ -95,32 +100,32 @@ final class Version0Patterns {
         for (int i = 0; i < count; i++) {
             int column = (lastColumn + i) % count;
             LogMessageTokens tokens = masker.maskAsVersion0(line, starts[column]);
-            LogPattern found = tokens.wordCount() > 0 ? match(tokens) : null;
-            if (found != null) {
+            LogPattern pattern = tokens.wordCount() > 0 ? match(tokens) : null;
+            if (pattern != null) {
                 lastColumn = column;
-                return found;
+                return pattern;
             }
         }
         return null;
     }
 
     private @Nullable LogPattern match(LogMessageTokens tokens) {
-        LogPattern found = byTokens.get(tokens.hash());
-        if (found != null) {
-            return found;
+        LogPattern pattern = byTokens.get(tokens.hash());
+        if (pattern != null) {
+            return pattern;
         }
         List<int[]> variants = tokens.simplifiedVariants();
-        for (int i = 0; found == null && i < variants.size(); i++) {
-            found = byTokens.get(LogMessageTokens.hash(variants.get(i), variants.get(i).length));
+        for (int i = 0; pattern == null && i < variants.size(); i++) {
+            pattern = byTokens.get(LogMessageTokens.hash(variants.get(i), variants.get(i).length));
         }
-        found = found != null ? found : matchWildcards(tokens.toArray());
-        for (int i = 0; found == null && i < variants.size(); i++) {
-            found = matchWildcards(variants.get(i));
+        pattern = pattern != null ? pattern : matchWildcards(tokens.toArray());
+        for (int i = 0; pattern == null && i < variants.size(); i++) {
+            pattern = matchWildcards(variants.get(i));
         }
-        if (found != null) {
-            byTokens.put(tokens.hash(), found);
+        if (pattern != null) {
+            byTokens.put(tokens.hash(), pattern);
         }
-        return found;
+        return pattern;
     }
 
     private @Nullable LogPattern matchWildcards(int[] tokens) {

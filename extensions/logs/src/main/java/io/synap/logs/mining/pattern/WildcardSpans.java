@@ -11,7 +11,7 @@ final class WildcardSpans {
      * takes as few tokens as it can, but none only if it must.
      */
     static int @Nullable [] of(int[] pattern, int[] tokens, int count) {
-        // For each position, the indexes from which the rest matches, as bits.
+        // For each pattern position, a bit mask of the token indexes from which the rest matches.
         long[] matching = new long[pattern.length + 1];
         matching[pattern.length] = 1L << count;
         for (int i = pattern.length - 1; i >= 0; i--) {
@@ -38,7 +38,7 @@ final class WildcardSpans {
         return starts;
     }
 
-    /** The bits from one index up to another one. */
+    /** Returns a mask of the bits from {@code from} inclusive to {@code to} exclusive. */
     static long range(int from, int to) {
         return (1L << to) - (1L << from);
     }

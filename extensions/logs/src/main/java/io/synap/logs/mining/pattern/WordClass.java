@@ -4,9 +4,12 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** English words that have the same role in most logs. Each counts as it is written here, capitalized and in capitals. */
+/**
+ * Classes of English words that have the same role in most logs. Each word matches as listed, capitalized, or in upper
+ * case.
+ */
 enum WordClass {
-    /** Two of them at one position name different events, even if they look like values. */
+    /** Antonyms. Two of these at the same position indicate different events, even if they look like values. */
     OPPOSITE("""
         true false yes no on off up down ok error success failure succeeded failed passed begin end start stop started stopped starting
         stopping open close opened closed enable disable enabled disabled add remove added removed read write connected
@@ -34,11 +37,11 @@ enum WordClass {
     TYPE_KEY("event type subtype msg message"),
     /** Capitals after such a verb are the type of a protocol message. */
     TRANSFER("send sending sent receive receiving received"),
-    /** Values wherever they stand, and their units. */
+    /** Literals and units, which are values at any position. */
     LITERAL("true false null nil none unknown tcp udp ms bytes"),
     SQL("SELECT INSERT UPDATE DELETE CREATE ALTER DROP BEGIN COMMIT ROLLBACK SET WITH");
 
-    @SuppressWarnings("ImmutableEnumChecker") // It is never written.
+    @SuppressWarnings("ImmutableEnumChecker") // the array is never modified
     private final int[] wordHashes;
 
     WordClass(String words) {

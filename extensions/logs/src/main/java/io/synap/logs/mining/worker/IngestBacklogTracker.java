@@ -27,18 +27,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows which projects have input, and which of them belong to this worker. Thread-safe.
+ * Tracks which projects have unprocessed input, and which of them are assigned to this worker. Thread-safe.
  *
- * <p>It learns of input from a channel. Messages can be lost, so it also polls all projects: at the start, after a gap,
- * and once a minute. Workers are present in one room, and each project belongs to the one with the highest hash for it.
- * That only saves work: two workers of one project count nothing twice, see {@link MiningCheckpointStore}.
+ * <p>Input is announced on a pub/sub channel. Messages can be lost, so all projects are also polled at startup, after a
+ * gap, and once a minute. Workers join one presence room, and projects are assigned by rendezvous hashing. The
+ * assignment only saves work: two workers on one project never double-count, see {@link MiningCheckpointStore}.
  */
 final class IngestBacklogTracker implements AutoCloseable {
     interface Listener {
-        /** Must not wait. */
+        /** Called when an assigned project has input. Must not block. */
         void onInput(String project, boolean isRegularCheck);
 
-        /** Is called every second. */
+        /** Called after each successful check, about once a second. */
         void onCheckCompleted();
     }
 
@@ -65,7 +65,7 @@ final class IngestBacklogTracker implements AutoCloseable {
     private long checkCount;
     private boolean failing;
 
-    /** @param consumes false if no project belongs to this worker */
+    /** @param consumes false to measure the backlog only, with no projects assigned */
     IngestBacklogTracker(SynapClient client, boolean consumes, LogAnalysisCounters counters, Listener listener) {
         this.client = client;
         this.consumes = consumes;
@@ -93,12 +93,12 @@ final class IngestBacklogTracker implements AutoCloseable {
             listener.onCheckCompleted();
             failing = false;
         } catch (RuntimeException e) {
-            // The extension stops when its shard has left.
+            // Do not warn about a shard migration, after which the extension stops.
             boolean hasMoved = e instanceof SynapClientException clientError
                     && (clientError.is(ErrorCode.SHARD_MOVING) || clientError.is(ErrorCode.MOVED));
             if (!failing && !hasMoved && !timer.isShutdown()) {
                 LOG.warn(
-                        "the input of log projects cannot be read; it is tried every second: {}", e.getMessage());
+                        "the input of log projects cannot be read; retrying every second: {}", e.getMessage());
             }
             failing = true;
         }
@@ -147,7 +147,7 @@ final class IngestBacklogTracker implements AutoCloseable {
         Instant now = Instant.now();
         Instant oldest = now;
         for (String project : List.copyOf(projects)) {
-            // A message that arrives during the calls adds it again.
+            // Remove first, so that a notification during the calls below re-adds the project.
             projects.remove(project);
             try {
                 LogProjectRooms rooms = new LogProjectRooms(client, project);

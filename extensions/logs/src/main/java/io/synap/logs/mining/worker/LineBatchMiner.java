@@ -17,7 +17,10 @@ import java.util.StringJoiner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns the lines of one batch into records. A line that makes parsing or mining fail is kept whole. Confined to one thread. */
+/**
+ * Turns the lines of one batch into records. A line that fails parsing or mining is stored intact, without a pattern.
+ * Confined to one thread.
+ */
 final class LineBatchMiner {
     private static final Logger LOG = LoggerFactory.getLogger(LineBatchMiner.class);
     private static final long BEHIND_MILLIS_MAX = Duration.ofDays(30).toMillis();
@@ -25,7 +28,7 @@ final class LineBatchMiner {
     final List<LogRecord> records = new ArrayList<>();
     final IngestCounts counts = new IngestCounts();
 
-    /** The indexes of the records with which a pattern has started, separated by commas. */
+    /** The comma-separated indexes of the records that are the first occurrence of their pattern. */
     final StringJoiner newPatternIndexes = new StringJoiner(",");
 
     private final RawLineBatch batch;

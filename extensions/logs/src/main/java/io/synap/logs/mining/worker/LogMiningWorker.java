@@ -21,22 +21,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the input of all projects, or its share of them if there are other workers. Projects take turns on a few threads,
- * and only those that were used last stay on the heap. Thread-safe.
+ * Processes the input of all projects, or a share of them if there are other workers. Projects get time slices on a
+ * small thread pool, and loaded projects form an LRU cache. Thread-safe.
  *
- * <p>Loading a large project takes seconds. So if the active projects do not fit together, the largest ones evict patterns and stay
- * loaded.
+ * <p>Loading a large project takes seconds, so if the active projects exceed the heap limit, the largest ones evict
+ * patterns and stay loaded.
  *
- * <p>After any error it drops what it has in memory of that project, and continues from the committed offset a second later.
+ * <p>After any error the worker discards the project's in-memory state, and resumes from the committed offset a second
+ * later.
  */
 public final class LogMiningWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogMiningWorker.class);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
-    /** A project is active for so long after a turn. */
+    /** How long a project counts as active after a time slice. */
     private static final Duration ACTIVE_WINDOW = Duration.ofMinutes(1);
 
-    /** A project below this fraction of the memory is quick to load, so it evicts nothing for others. */
+    /**
+     * A project below the heap limit divided by this number reloads quickly, so it never evicts patterns for other
+     * projects.
+     */
     private static final int SMALL_DIVISOR = 32;
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
@@ -48,16 +52,16 @@ public final class LogMiningWorker implements AutoCloseable {
     private final LogAnalysisCounters counters;
     private final ScheduledThreadPoolExecutor executor;
     private final IngestBacklogTracker backlog;
-    /** Projects whose last turn has failed. Only the backlog's regular check wakes them. */
+    /** Projects whose last time slice failed. Only the periodic backlog check reschedules them. */
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
     // Guarded by this.
-    /** Projects whose turn waits or runs, and whether they were woken again meanwhile. */
+    /** Projects with a queued or running time slice, mapped to whether they were woken again in the meantime. */
     private final Map<String, Boolean> scheduled = new HashMap<>();
-    /** Loaded projects between their turns, the least recently used one first. */
+    /** Loaded projects between time slices, least recently used first. */
     private final LinkedHashMap<String, IdleConsumer> idleConsumers = new LinkedHashMap<>();
 
-    /** The heap of the projects whose turn runs. */
+    /** The heap usage of each running project. */
     private final Map<String, Long> runningBytes = new HashMap<>();
 
     private long idleBytes;
@@ -128,7 +132,7 @@ public final class LogMiningWorker implements AutoCloseable {
             consumer.fitInto(storageBudget);
             consumer.shrinkTo(grantHeap(project, consumer.bytes()));
             if (!consumer.hasChanges()) {
-                // Until then it is unknown whether it can commit.
+                // Only a successful commit proves that the project has recovered.
                 failing.remove(project);
             }
             park(project, consumer, wasClean);
@@ -140,7 +144,7 @@ public final class LogMiningWorker implements AutoCloseable {
         }
     }
 
-    /** Frees heap for a project whose turn runs, and returns how much it may keep. */
+    /** Frees heap for a running project and returns how many bytes it may keep. */
     private long grantHeap(String project, long bytes) {
         long share = fairShare(project, bytes);
         for (IdleConsumer other : takeActiveAbove(share)) {
@@ -181,20 +185,23 @@ public final class LogMiningWorker implements AutoCloseable {
     }
 
     private synchronized List<IdleConsumer> takeActiveAbove(long bytes) {
-        List<IdleConsumer> found = bytes > idleBytes
+        List<IdleConsumer> oversized = bytes > idleBytes
                 ? List.of()
                 : idleConsumers.values().stream()
                         .filter(idle -> idle.bytes() > bytes && idle.isActive())
                         .toList();
-        found.forEach(idle -> removeIdle(idle.consumer().project()));
-        return found;
+        oversized.forEach(idle -> removeIdle(idle.consumer().project()));
+        return oversized;
     }
 
     private synchronized long loadedBytes() {
         return idleBytes + runningBytes.values().stream().mapToLong(size -> size).sum();
     }
 
-    /** Another thread can have loaded the project meanwhile. The checkpoint refuses the consumer that is behind. */
+    /**
+     * Caches a consumer. If another thread has also loaded the project, the checkpoint write fences off the stale
+     * consumer.
+     */
     private synchronized void putIdle(ProjectLogConsumer consumer, long sinceNanos) {
         var _ = removeIdle(consumer.project());
         idleConsumers.put(consumer.project(), new IdleConsumer(consumer, consumer.bytes(), sinceNanos));
@@ -209,9 +216,9 @@ public final class LogMiningWorker implements AutoCloseable {
     }
 
     private synchronized @Nullable ProjectLogConsumer removeIdle(String project) {
-        IdleConsumer found = idleConsumers.remove(project);
-        idleBytes -= found == null ? 0 : found.bytes();
-        return found == null ? null : found.consumer();
+        IdleConsumer removed = idleConsumers.remove(project);
+        idleBytes -= removed == null ? 0 : removed.bytes();
+        return removed == null ? null : removed.consumer();
     }
 
     private synchronized void park(String project, ProjectLogConsumer consumer, boolean wasClean) {
@@ -241,14 +248,17 @@ public final class LogMiningWorker implements AutoCloseable {
                 LOG.atWarn()
                         .setCause(failure instanceof SynapClientException ? null : failure)
                         .log(
-                                "the logs of the project {} are not processed until this ends: {}",
+                                "the logs of the project {} are not processed until this error clears: {}",
                                 project,
                                 failure.getMessage());
             }
         }
     }
 
-    /** Commits and drops the projects that are idle, and if told to those that exceed the memory. */
+    /**
+     * Commits and unloads idle projects. With {@code enforceHeapLimit}, also unloads in LRU order until the heap limit
+     * is met.
+     */
     private void unloadProjects(boolean enforceHeapLimit) {
         for (ProjectLogConsumer consumer; (consumer = nextToUnload(enforceHeapLimit)) != null; ) {
             try {
@@ -270,7 +280,10 @@ public final class LogMiningWorker implements AutoCloseable {
         return oldest != null && mustUnload ? removeIdle(oldest.getKey()) : null;
     }
 
-    /** Ends the turns that run, and commits if that is quick. The next worker processes again what is not committed. */
+    /**
+     * Lets running time slices finish and commits, waiting at most {@link #CLOSE_WAIT}. The next worker reprocesses
+     * uncommitted input.
+     */
     @Override
     public void close() {
         backlog.close();

@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A source or a file of a project: its counts, and a parser for each of its streams. Confined to one thread at a time. */
+/** The state of one source or uploaded file: its counts, and a parser per stream. Confined to one thread at a time. */
 final class LogSourceParseState {
-    /** The format of a further stream replaces that of the least recently used one, which is then detected again. */
+    /** The size of the LRU parser cache. An evicted stream's format is detected again. */
     private static final int STREAMS_MAX = 256;
 
-    /** Only the most recently used ones are known after a restart. */
+    /** The number of most recently used parsers that survive a restart. */
     private static final int STORED_STREAMS_MAX = 32;
 
     private static final int STREAM_BYTES = 400;
@@ -28,7 +28,7 @@ final class LogSourceParseState {
     private final boolean isUpload;
     private final EntryTimeInheritance times;
     private final IngestCounts totals;
-    /** A parser, or its saved form until it is needed. */
+    /** Maps a stream hash to its parser, or to the parser's saved state until it is needed. */
     private final LinkedHashMap<String, Object> parsers = new LinkedHashMap<>();
 
     private ProjectLogFormats formats = ProjectLogFormats.NONE;
@@ -73,7 +73,7 @@ final class LogSourceParseState {
         return entries;
     }
 
-    /** Takes the entries in their order. */
+    /** Lets an uploaded entry without a timestamp inherit the previous one. Call in entry order. */
     ParsedLogEntry withTime(ParsedLogEntry entry) {
         return isUpload ? times.apply(entry) : entry;
     }
@@ -90,13 +90,13 @@ final class LogSourceParseState {
         }
     }
 
-    /** Their formats are detected again. */
+    /** Discards the parsers, so the streams' formats are detected again. */
     void clearParsers() {
         parsers.clear();
         formats = ProjectLogFormats.NONE;
     }
 
-    /** Whether its state is needed to continue, and not only for statistics. */
+    /** Whether the state holds a resume position, and not only statistics. */
     boolean hasPosition() {
         return !position.isEmpty();
     }

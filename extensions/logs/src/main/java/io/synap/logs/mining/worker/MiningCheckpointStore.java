@@ -20,23 +20,27 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Loads and writes the state of a project. Confined to one thread at a time.
+ * Loads and checkpoints a project's mining state. Confined to one thread at a time.
  *
- * <p>A checkpoint is appended atomically with what has changed, with stream ids that follow from its number. So of two
- * workers that have loaded the same checkpoint only one can write the next; the other fails with EVENT_ID_TOO_SMALL.
+ * <p>A checkpoint is appended atomically with the changed patterns and sources, under stream ids derived from its
+ * number. This fences stale workers: if two have loaded the same checkpoint, only one can write the next, and the other
+ * fails with EVENT_ID_TOO_SMALL.
  */
 final class MiningCheckpointStore {
-    /** Of one command, with the checkpoint. */
+    /** The most events per append command, including the checkpoint. */
     private static final int EVENTS_MAX = 1000;
 
-    /** With the changes of one more batch, they must fit into a message of a WebSocket. */
+    /** The size limit for pending changes. With those of one more batch, they must fit in one WebSocket message. */
     private static final long CHANGED_BYTES_MAX = 5 << 19;
 
     private static final int SMALL_BYTES = 2048;
 
     /** The heap of an entry of {@link #offsets}. */
     private static final int KEY_BYTES = 120;
-    /** More offsets are joined to ranges. Evicted patterns were written long ago, so they lie together. */
+    /**
+     * Above this many obsolete offsets, ranges also span gaps with no live event. Evicted patterns were written long
+     * ago, so their offsets cluster.
+     */
     private static final int SINGLE_OFFSETS_MAX = 256;
 
     private static final int REMOVAL_BATCH_SIZE = 512;
@@ -44,14 +48,14 @@ final class MiningCheckpointStore {
     private record Change(String key, NewEvent<byte[]> event) {}
 
     private final LogProjectRooms rooms;
-    /** The first part of all stream ids, which is greater in a project that was created again. */
+    /** The prefix of all stream ids. It is greater in a recreated project. */
     private final String generation;
 
     private final Map<String, Long> offsets = new HashMap<>();
     private final List<Change> changes = new ArrayList<>();
     private final List<Long> obsolete = new ArrayList<>();
     private final MiningCheckpoint loaded;
-    /** The sizes of what is larger than {@link #SMALL_BYTES}. */
+    /** The sizes of the values larger than {@link #SMALL_BYTES}, by key. */
     private final Map<String, Integer> largeValueSizes = new HashMap<>();
 
     private long largeBytes;
@@ -62,7 +66,8 @@ final class MiningCheckpointStore {
         this.rooms = rooms;
         String last = rooms.state().info().lastStreamId();
         generation = last.substring(0, last.indexOf('-') + 1);
-        // If another worker writes meanwhile, this checkpoint is too old to be followed.
+        // Read the checkpoint first. If another worker writes during the load, it is stale and the next write is fenced
+        // off.
         loaded = rooms.checkpoint();
         rooms.state().events(From.first()).forEach(event -> {
             if (loaded.isObsolete(event.offset())) {
@@ -79,7 +84,7 @@ final class MiningCheckpointStore {
         return loaded;
     }
 
-    /** Adds or replaces something with the next checkpoint. */
+    /** Stages an upsert for the next checkpoint. */
     void put(String type, String key, byte[] data) {
         changes.add(new Change(key, NewEvent.of(data).type(type)));
         offsets.putIfAbsent(key, -1L);
@@ -92,13 +97,13 @@ final class MiningCheckpointStore {
         largestBytes = Math.max(largestBytes, bytes);
     }
 
-    /** Whether the command with so many changes may have no capacity for those of one more batch. */
+    /** Whether the changes of one more batch could overflow the append command. */
     boolean isFull(int changedCount, int nextLines) {
         long bytes = (long) changedCount * SMALL_BYTES + Math.min(largeBytes, (long) changedCount * largestBytes);
         return changedCount + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;
     }
 
-    /** Removes something with the next checkpoint, if it is stored. */
+    /** Stages the removal of a key for the next checkpoint, if the key is stored. */
     void remove(String key) {
         trackSize(key, 0);
         Long offset = offsets.remove(key);
@@ -107,7 +112,7 @@ final class MiningCheckpointStore {
         }
     }
 
-    /** Where something is that was loaded or written. */
+    /** Returns the event offset of a loaded or written key. */
     long offset(String key) {
         return Objects.requireNonNull(offsets.get(key));
     }
@@ -121,7 +126,10 @@ final class MiningCheckpointStore {
         return (long) offsets.size() * KEY_BYTES;
     }
 
-    /** For {@link MiningCheckpoint#obsolete}. */
+    /**
+     * Returns the obsolete offsets as pairs of inclusive start and exclusive end, for
+     * {@link MiningCheckpoint#obsolete}.
+     */
     List<Long> obsoleteRanges() {
         obsolete.sort(null);
         boolean spansGaps = obsolete.size() > SINGLE_OFFSETS_MAX;
@@ -151,7 +159,7 @@ final class MiningCheckpointStore {
                 NewEvent.of(SnakeCaseJson.write(checkpoint)).type(LogProjectRooms.CHECKPOINT)));
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (Change change : changes) {
-            // The second part starts far above that of the project's first stream id.
+            // The sequence part starts far above that of the project's first stream id.
             long sequence = (checkpoint.number() << 20) + events.size();
             events.add(change.event().key(change.key()).streamId(generation + sequence));
         }
@@ -163,7 +171,7 @@ final class MiningCheckpointStore {
         removeObsolete();
     }
 
-    /** The next checkpoint names again those that a crash leaves. */
+    /** Deletes obsolete events. The next checkpoint lists again any that a crash leaves behind. */
     private void removeObsolete() {
         for (int from = 0; from < obsolete.size(); from += REMOVAL_BATCH_SIZE) {
             List<CompletionStage<Void>> removals =

@@ -42,30 +42,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the input of one project from its committed offset. Confined to one thread at a time. After an exception it must
- * not be used again.
+ * Consumes one project's input from its committed offset. Confined to one thread at a time, and unusable after an
+ * exception.
  *
- * <p>Input that was processed and not committed is processed again by the next consumer. The counts stay exact, because they
- * are stored with the offset. Records are not doubled, because their event has the stream id of its batch.
+ * <p>The next consumer reprocesses uncommitted input. Counts stay exact, because they are committed atomically with the
+ * offset. Appending records is idempotent, because their event reuses the stream id of its input batch.
  */
 final class ProjectLogConsumer {
     /** The linger time before a commit. */
     static final long COMMIT_MILLIS = 500;
 
     private static final Logger LOG = LoggerFactory.getLogger(ProjectLogConsumer.class);
-    /** Then other projects have their turn. */
+    /** The most events per step, after which other projects get the thread. */
     private static final int STEP_EVENTS = 16;
     /** Input and records are both stored until a commit, so this bounds the memory that processing needs. */
     private static final long UNCOMMITTED_BYTES_MAX = 1 << 20;
 
-    /** A project that is loading asks for heap after so many patterns. */
+    /** While loading, a project requests heap each time it has restored this many patterns. */
     private static final int PATTERNS_PER_GRANT = 1024;
 
     /** The statistics of the least recently active source are evicted for a new one. */
     private static final int SOURCES_MAX = 10_000;
 
     private static final long CLOCK_STEP_MILLIS_MIN = 60_000;
-    /** A project keeps so many patterns also if others fill the memory. */
+    /** The pattern memory that a project keeps even if other projects exhaust the budget. */
     private static final long PATTERN_BYTES_MIN = 256 << 10;
 
     private static final int REFUSALS_MAX = 16;
@@ -78,7 +78,7 @@ final class ProjectLogConsumer {
     private final long epoch;
     private final long streamBytesMax;
     private final LogPatternRegistry patterns;
-    /** The least recently active one first. */
+    /** The sources by id, least recently active first. */
     private final LinkedHashMap<String, LogSourceParseState> sources = new LinkedHashMap<>();
 
     private final Set<String> changedSources = new HashSet<>();
@@ -97,7 +97,10 @@ final class ProjectLogConsumer {
     /** The stream id of the last event of the input that was processed; empty if the input is trimmed. */
     private String processedId = "";
 
-    /** A room with history proves that all members can read columns. A separate worker has no other way to know. */
+    /**
+     * Whether records use the columnar encoding. A room with history proves that all cluster members can read it; a
+     * standalone worker has no other way to tell.
+     */
     private boolean writesColumns;
 
     private boolean hasChanges;
@@ -106,8 +109,8 @@ final class ProjectLogConsumer {
     /**
      * Loads the project.
      *
-     * @param bytesMax of its patterns; the parsers of its streams may use a seventh more
-     * @param grantHeap gets the heap that the patterns use while they are loaded, and returns how much they may keep
+     * @param bytesMax the heap limit for patterns; stream parsers may use another seventh of it
+     * @param grantHeap called during loading with the patterns' heap usage; returns how much they may keep
      */
     ProjectLogConsumer(LogProjectRooms rooms, long bytesMax, LongUnaryOperator grantHeap, LogAnalysisCounters counters) {
         this.rooms = rooms;
@@ -151,7 +154,7 @@ final class ProjectLogConsumer {
         return hasChanges;
     }
 
-    /** About how much heap it uses. */
+    /** The estimated heap usage. */
     long bytes() {
         return FIXED_BYTES + patterns.bytes() + checkpointStore.bytes() + sources.size() * SOURCE_BYTES + streamBytes;
     }
@@ -186,7 +189,7 @@ final class ProjectLogConsumer {
             throw SynapClientException.ofServer(ErrorCode.ROOM_NOT_FOUND.name(), "the project was created again");
         }
         if (!hasChanges && input.length() > 0 && input.firstOffset() < inputOffset) {
-            // A worker has ended between its checkpoint and the trim.
+            // A worker stopped between writing its checkpoint and trimming the input.
             var _ = rooms.input().trim(new Trim.BeforeOffset(inputOffset));
         }
         EventPage<byte[]> page = read(rooms.input(), inputOffset);
@@ -249,7 +252,7 @@ final class ProjectLogConsumer {
         LineBatchMiner miner = new LineBatchMiner(batch, receivedMillis, source, patterns, counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
-            // While the records are mined again, known patterns have no entries.
+            // Report no first occurrences during re-mining, which resets the counts of known patterns.
             publish(
                     batch,
                     event.streamId(),
@@ -270,7 +273,10 @@ final class ProjectLogConsumer {
         }
     }
 
-    /** Stream ids stand still after the clock was set back, until it has caught up. The timestamp follows the clock. */
+    /**
+     * Returns the batch's receive time. Stream ids stall after the clock is set back, so the event timestamp is used
+     * until the clock catches up.
+     */
     private static long receivedMillis(RoomEvent<byte[]> input) {
         long byId = LogProjectRooms.receivedMillis(input);
         long byClock = input.timestamp().toEpochMilli();
@@ -285,7 +291,7 @@ final class ProjectLogConsumer {
             if (!e.is(ErrorCode.MESSAGE_TOO_LARGE)) {
                 throw e;
             }
-            // The lines alone have fitted into an event of the input.
+            // Fall back to the raw lines, which are known to fit because they came in one input event.
             append(
                     batch,
                     streamId,
@@ -309,7 +315,7 @@ final class ProjectLogConsumer {
         NewEvent<byte[]> timed = receivedMillis == StreamIds.millis(streamId)
                 ? event
                 : event.field(LogRecord.RECEIVED, Long.toString(receivedMillis));
-        // An earlier consumer has appended them if the id is too small.
+        // EVENT_ID_TOO_SMALL means that an earlier consumer already appended these records.
         StorageCalls.runIgnoring(
                 ErrorCode.EVENT_ID_TOO_SMALL,
                 () -> rooms.records().publish(newPatternIndexes.isEmpty() ? timed : timed.field(LogRecord.FIRST, newPatternIndexes)));
@@ -345,7 +351,10 @@ final class ProjectLogConsumer {
         }
     }
 
-    /** Unreadable events can be the source's, so the request fails. Repeating it here would block the input. */
+    /**
+     * Purges a source's records. The request fails if events are unreadable, because they may belong to the source, and
+     * retrying here would block the input.
+     */
     private void purge(String source, RoomEvent<byte[]> request) {
         if (!StorageCalls.runIgnoring(ErrorCode.HISTORY_UNREADABLE, () -> purge(source, request.streamId()))) {
             refuse(
@@ -382,7 +391,7 @@ final class ProjectLogConsumer {
         sources.put(id, source);
         streamBytes += source.streamBytes();
         if (streamBytes > streamBytesMax) {
-            // Half of it at once, so that this is rare.
+            // Free half of the budget at once, to amortize the scan.
             for (Iterator<LogSourceParseState> byAge = sources.values().iterator();
                     streamBytes > streamBytesMax / 2; ) {
                 LogSourceParseState idle = byAge.next();
@@ -392,7 +401,7 @@ final class ProjectLogConsumer {
         }
     }
 
-    /** Adds some of the records from before the request again. Later ones are counted when they arrive. */
+    /** Re-mines one page of the records stored before the request. Later records are counted as they arrive. */
     private void remine() {
         EventPage<byte[]> page = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> read(rooms.records(), remineOffset))
@@ -486,7 +495,7 @@ final class ProjectLogConsumer {
         counters.checkpoints.increment();
         counters.evictedPatterns.add(changes.evicted());
         if (!processedId.isEmpty()) {
-            // By id, because the offsets of a project that was created again start at 0.
+            // Trim by stream id, because offsets restart at 0 in a recreated project.
             var _ = rooms.input().trim(new Trim.BeforeStreamId(StreamIds.next(processedId)));
         }
     }

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Consecutive offsets of a room of records, and the times of their records. Immutable.
+ * A range of offsets in a records room, with the time range of its records. Immutable.
  *
- * @param next not included
- * @param latestNanos included; less than {@code earliestNanos} if there is no record
+ * @param next the exclusive end offset
+ * @param latestNanos inclusive; less than {@code earliestNanos} if there are no records
  */
 record BatchRange(long first, long next, long earliestNanos, long latestNanos) {
     static BatchRange emptyAt(long offset) {
@@ -30,11 +30,11 @@ record BatchRange(long first, long next, long earliestNanos, long latestNanos) {
         return first < other.next && other.first < next;
     }
 
-    /** The offsets from one to before another that are in none of these sorted ranges. Their records can have any time. */
-    static List<BatchRange> gaps(long first, long next, List<BatchRange> known) {
+    /** Returns the parts of [first, next) that the sorted ranges do not cover. Their time ranges are unbounded. */
+    static List<BatchRange> gaps(long first, long next, List<BatchRange> covered) {
         List<BatchRange> gaps = new ArrayList<>();
         long at = first;
-        for (BatchRange each : known) {
+        for (BatchRange each : covered) {
             if (at < Math.min(each.first, next)) {
                 gaps.add(new BatchRange(at, Math.min(each.first, next), Long.MIN_VALUE, Long.MAX_VALUE));
             }

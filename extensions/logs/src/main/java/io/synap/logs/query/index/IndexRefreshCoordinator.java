@@ -12,13 +12,13 @@ final class IndexRefreshCoordinator {
     final PartitionReaderCache readers = new PartitionReaderCache();
 
     private final Duration farViewAgeMax;
-    private final Set<String> wanted = new HashSet<>();
+    private final Set<String> requestedProjects = new HashSet<>();
     private LogIndexView view = LogIndexView.NONE;
     private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
-    private long published;
+    private long publishCount;
     private long publishedNanos;
     private boolean isStale;
-    private boolean isSuspect;
+    private boolean isIntegrityCheckRequested;
     private boolean closed;
 
     /** @param farViewAgeMax from this age on, a search refreshes a stale view before it judges that the view is far behind */
@@ -27,25 +27,25 @@ final class IndexRefreshCoordinator {
     }
 
     /**
-     * Asks for a view that is current, and returns the present one after this time.
+     * Requests an up-to-date view, and returns the latest published view if the wait times out.
      *
-     * @param isFar whether a view lacks too much to wait for
+     * @param isFar whether a view lags too far to be worth waiting for
      */
     synchronized LogIndexView view(
             String project, Predicate<LogIndexView> isCurrent, Predicate<LogIndexView> isFar, Duration wait) {
         long start = System.nanoTime();
-        long refreshed = needsRefresh(farViewAgeMax) ? published + 1 : published;
-        // The indexer takes the request when it starts a turn, and one turn may not be enough.
+        long refreshed = needsRefresh(farViewAgeMax) ? publishCount + 1 : publishCount;
+        // Repeat the request, because the indexer consumes it at the start of a round and may need several rounds.
         while (!isCurrent.test(view)) {
-            if (wanted.add(project)) {
+            if (requestedProjects.add(project)) {
                 notifyAll();
             }
-            long left = wait.toNanos() - (System.nanoTime() - start);
-            if (left <= 0 || (published >= refreshed && isFar.test(view)) || isPaused() || isStopped()) {
+            long remainingNanos = wait.toNanos() - (System.nanoTime() - start);
+            if (remainingNanos <= 0 || (publishCount >= refreshed && isFar.test(view)) || isPaused() || isStopped()) {
                 break;
             }
-            long seen = published;
-            waitUntil(() -> published != seen || isPaused(), left);
+            long seen = publishCount;
+            waitUntil(() -> publishCount != seen || isPaused(), remainingNanos);
         }
         return view;
     }
@@ -66,21 +66,21 @@ final class IndexRefreshCoordinator {
         return status;
     }
 
-    /** A search has failed in a way that damaged files would explain. */
+    /** Asks the indexer to check for corruption after a search has failed. */
     synchronized void requestIntegrityCheck() {
-        isSuspect = true;
+        isIntegrityCheckRequested = true;
         notifyAll();
     }
 
     synchronized boolean takeIntegrityCheckRequest() {
-        boolean was = isSuspect;
-        isSuspect = false;
-        return was;
+        boolean wasRequested = isIntegrityCheckRequested;
+        isIntegrityCheckRequested = false;
+        return wasRequested;
     }
 
     synchronized Set<String> takeRequestedProjects() {
-        Set<String> taken = Set.copyOf(wanted);
-        wanted.clear();
+        Set<String> taken = Set.copyOf(requestedProjects);
+        requestedProjects.clear();
         return taken;
     }
 
@@ -91,26 +91,26 @@ final class IndexRefreshCoordinator {
         }
     }
 
-    /** The index has changes that the published view lacks. */
+    /** Records that the index has changes that the published view lacks. */
     synchronized void markStale() {
         isStale = true;
     }
 
     synchronized boolean needsRefresh(Duration ageMax) {
-        return isStale && (published == 0 || System.nanoTime() - publishedNanos >= ageMax.toNanos());
+        return isStale && (publishCount == 0 || System.nanoTime() - publishedNanos >= ageMax.toNanos());
     }
 
     synchronized void publish(LogIndexView next) {
         view = next;
         isStale = false;
-        published++;
+        publishCount++;
         publishedNanos = System.nanoTime();
         notifyAll();
     }
 
     /** Waits for work; false if the indexer must end. */
     synchronized boolean await(long nanos) {
-        waitUntil(() -> !wanted.isEmpty() || isSuspect, nanos);
+        waitUntil(() -> !requestedProjects.isEmpty() || isIntegrityCheckRequested, nanos);
         return !isStopped();
     }
 
@@ -121,10 +121,10 @@ final class IndexRefreshCoordinator {
     private void waitUntil(BooleanSupplier condition, long nanos) {
         long start = System.nanoTime();
         try {
-            for (long left = nanos;
-                    left > 0 && !closed && !condition.getAsBoolean();
-                    left = nanos - (System.nanoTime() - start)) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
+            for (long remainingNanos = nanos;
+                    remainingNanos > 0 && !closed && !condition.getAsBoolean();
+                    remainingNanos = nanos - (System.nanoTime() - start)) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -14,15 +14,14 @@ import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.BytesRefBuilder;
 
 /**
- * Tokenizes text, for the index and for queries alike. A word is a run of letters and digits, without case. In scripts
- * that have no blanks, each character is a word. An address, a path or an id is therefore a phrase. Confined to one
- * thread.
+ * Tokenizes text for both indexing and queries. A word is a case-folded run of letters and digits; in scripts without
+ * spaces, each character is a word. An address, path or id is therefore a phrase. Confined to one thread.
  */
 final class IndexTokenizer {
-    /** The index has only the start of a longer word. */
+    /** Longer words are indexed by their prefix. */
     static final int CHARS_MAX = 64;
 
-    /** A colour of a terminal, or what JSON writes for a character. Either would become a part of the next word. */
+    /** Matches ANSI colour codes and JSON escapes, which would otherwise become part of the next word. */
     private static final Pattern ESCAPE =
             Pattern.compile("((?:\\e|\\\\u001[bB])\\[[0-9;]{0,32}m)|\\\\u(\\p{XDigit}{4})|\\\\[nrt\\\\]");
 
@@ -43,7 +42,7 @@ final class IndexTokenizer {
     private int start;
     private int end;
 
-    /** The texts of an entry in which words are found: those of its lines, and exceptions in its attributes. */
+    /** Returns an entry's searchable texts: its lines, and exceptions in its attributes. */
     static List<String> textsOf(ParsedLogEntry entry) {
         List<String> exceptions = ExceptionAttributes.textsOf(entry);
         return exceptions.isEmpty()
@@ -51,14 +50,14 @@ final class IndexTokenizer {
                 : Stream.concat(linesOf(entry).stream(), exceptions.stream()).toList();
     }
 
-    /** The body, the body as it is meant, and a message that neither has. */
+    /** Returns the body, the unescaped body if it differs, and the message if neither contains it. */
     static List<String> linesOf(ParsedLogEntry entry) {
         String body = entry.body();
-        String meant = body.indexOf('\\') < 0 && body.indexOf('\u001b') < 0
+        String unescapedBody = body.indexOf('\\') < 0 && body.indexOf('\u001b') < 0
                 ? body
                 : ESCAPE.matcher(body).replaceAll(IndexTokenizer::unescaped);
-        List<String> texts = meant.length() == body.length() ? List.of(body) : List.of(body, meant);
-        return body.endsWith(entry.message()) || meant.contains(entry.message())
+        List<String> texts = unescapedBody.length() == body.length() ? List.of(body) : List.of(body, unescapedBody);
+        return body.endsWith(entry.message()) || unescapedBody.contains(entry.message())
                 ? texts
                 : Stream.concat(texts.stream(), Stream.of(entry.message())).toList();
     }
@@ -83,24 +82,24 @@ final class IndexTokenizer {
         return all;
     }
 
-    /** Whether a word can have this character beside others. */
-    static boolean joins(int point) {
-        return point < 0x80
-                ? (point >= '0' && point <= '9') || ((point | 0x20) >= 'a' && (point | 0x20) <= 'z')
-                : isText(point) && !standsAlone(point);
+    /** Whether the code point can be part of a multi-character word. */
+    static boolean isWordPart(int codePoint) {
+        return codePoint < 0x80
+                ? (codePoint >= '0' && codePoint <= '9') || ((codePoint | 0x20) >= 'a' && (codePoint | 0x20) <= 'z')
+                : isText(codePoint) && !standsAlone(codePoint);
     }
 
-    private static boolean isText(int point) {
-        int type = Character.getType(point);
-        return Character.isLetterOrDigit(point)
+    private static boolean isText(int codePoint) {
+        int type = Character.getType(codePoint);
+        return Character.isLetterOrDigit(codePoint)
                 || type == Character.NON_SPACING_MARK
                 || type == Character.COMBINING_SPACING_MARK;
     }
 
-    private static boolean standsAlone(int point) {
-        return point >= FIRST_WITHOUT_BLANKS
-                && ((isText(point) && WITHOUT_BLANKS.contains(Character.UnicodeScript.of(point)))
-                        || Character.isEmojiPresentation(point));
+    private static boolean standsAlone(int codePoint) {
+        return codePoint >= FIRST_WITHOUT_BLANKS
+                && ((isText(codePoint) && WITHOUT_BLANKS.contains(Character.UnicodeScript.of(codePoint)))
+                        || Character.isEmojiPresentation(codePoint));
     }
 
     void start(String other) {
@@ -112,26 +111,26 @@ final class IndexTokenizer {
     boolean next() {
         while (end < text.length()) {
             start = end;
-            int point = text.codePointAt(end);
-            end += Character.charCount(point);
-            if (joins(point)) {
-                while (end < text.length() && joins(text.codePointAt(end))) {
+            int codePoint = text.codePointAt(end);
+            end += Character.charCount(codePoint);
+            if (isWordPart(codePoint)) {
+                while (end < text.length() && isWordPart(text.codePointAt(end))) {
                     end += Character.isHighSurrogate(text.charAt(end)) ? 2 : 1;
                 }
                 return true;
             }
-            if (standsAlone(point)) {
+            if (standsAlone(codePoint)) {
                 return true;
             }
         }
         return false;
     }
 
-    boolean isCut() {
+    boolean isTruncated() {
         return end - start > CHARS_MAX;
     }
 
-    /** Writes the word as the index has it. */
+    /** Writes the current word as an index term. */
     void copyTo(BytesRefBuilder term) {
         int length = Math.min(end - start, CHARS_MAX);
         term.grow(length);
@@ -142,7 +141,7 @@ final class IndexTokenizer {
                 term.copyChars(folded(CHARS_MAX));
                 return;
             }
-            // Digits have this bit already.
+            // The 0x20 bit lower-cases letters and is already set in digits.
             bytes[i] = (byte) (each | 0x20);
         }
         term.setLength(length);
@@ -151,14 +150,14 @@ final class IndexTokenizer {
     private String folded(int charsMax) {
         StringBuilder word = new StringBuilder();
         for (int at = start; at < end && at - start < charsMax; ) {
-            int point = text.codePointAt(at);
-            at += Character.charCount(point);
-            word.appendCodePoint(Character.toLowerCase(Character.toUpperCase(point)));
+            int codePoint = text.codePointAt(at);
+            at += Character.charCount(codePoint);
+            word.appendCodePoint(Character.toLowerCase(Character.toUpperCase(codePoint)));
         }
         return word.toString();
     }
 
-    /** A word of {@link #of} as the index has it. */
+    /** Converts a word from {@link #of} to its index term. */
     static BytesRef term(String word) {
         IndexTokenizer indexTokenizer = new IndexTokenizer();
         indexTokenizer.start(word);

@@ -28,15 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions in the folder of the index, what each has of each project, and their writers. The newest partition that is written
- * keeps its writer; backfills and deletions share a second one. Confined to the thread of {@link LogIndexer}.
+ * The index's partitions, their coverage of each project, and their writers. The newest written partition keeps its
+ * writer; backfills and deletions share a second one. Confined to the {@link LogIndexer} thread.
  *
- * <p>Each commit describes only its own partition. So a partition that is lost, or a commit that is missing, leaves a gap.
+ * <p>Each Lucene commit describes only its own partition, so a lost partition or commit just leaves a gap.
  */
 final class LogIndexCatalog implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexCatalog.class);
 
-    /** Lucene would say at each start that it can be faster with a module that is not final. The reference keeps the level. */
+    /** Silences Lucene's startup notice about an incubator module. The strong reference preserves the log level. */
     private static final java.util.logging.Logger LUCENE = java.util.logging.Logger.getLogger("org.apache.lucene");
 
     private static final String FORMAT = "format";
@@ -51,7 +51,7 @@ final class LogIndexCatalog implements Closeable {
     private final double bufferMegabytes;
     private final int documentsMax;
     private final Map<String, ProjectCoverage> projects = new HashMap<>();
-    /** With the projects that have a slice in each. */
+    /** Maps each partition to the projects that have a slice in it. */
     private final NavigableMap<LogIndexPartition, Set<String>> partitions =
             new TreeMap<>(LogIndexPartition.OLDEST_FIRST);
 
@@ -59,31 +59,31 @@ final class LogIndexCatalog implements Closeable {
             new TreeMap<>(LogIndexPartition.OLDEST_FIRST);
 
     private boolean isNew = true;
-    private String loss = "";
+    private String rebuildReason = "";
 
-    /** Reads the commits, and deletes what cannot be used. It verifies only the newest partition. */
+    /** Loads the commits and deletes unusable partitions. Only the newest partition's checksums are verified. */
     LogIndexCatalog(Path folder, long heapBytes, int documentsMax) throws IOException {
         this.folder = folder;
         this.bufferMegabytes = Math.min(BUFFER_MEGABYTES, heapBytes / 8.0 / (1 << 20));
         this.documentsMax = documentsMax;
         LUCENE.setLevel(java.util.logging.Level.SEVERE);
-        List<LogIndexPartition> found = new ArrayList<>();
+        List<LogIndexPartition> storedPartitions = new ArrayList<>();
         try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
             for (Path file : files.toList()) {
                 String name = String.valueOf(file.getFileName());
                 if (Files.isDirectory(file)) {
-                    LogIndexPartition.named(folder, name).ifPresent(found::add);
+                    LogIndexPartition.named(folder, name).ifPresent(storedPartitions::add);
                 } else {
-                    // The files of one index for all days.
-                    loss = name.startsWith("segments") ? "another version has written the index" : loss;
+                    // Top-level files belong to the unpartitioned index format.
+                    rebuildReason = name.startsWith("segments") ? "another version has written the index" : rebuildReason;
                     Files.delete(file);
                 }
             }
         }
-        found.sort(LogIndexPartition.OLDEST_FIRST);
-        for (LogIndexPartition each : found) {
+        storedPartitions.sort(LogIndexPartition.OLDEST_FIRST);
+        for (LogIndexPartition each : storedPartitions) {
             isNew = false;
-            load(each, each.equals(found.getLast()));
+            load(each, each.equals(storedPartitions.getLast()));
         }
     }
 
@@ -99,22 +99,23 @@ final class LogIndexCatalog implements Closeable {
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("the index {} cannot be used: {}", partition.folder, e.toString());
-            loss = "the index was damaged";
+            rebuildReason = "the index was damaged";
         }
         if (slices.isEmpty()) {
             IOUtils.rm(partition.folder);
         }
         slices.forEach((project, stored) -> {
-            ProjectCoverage known = of(project);
+            ProjectCoverage coverage = of(project);
             BatchRange range = stored.checkpoint().range();
-            // A crash can interrupt the deletion of slices. They are deleted again, because no room has this state.
-            boolean conflicts = known.slices().stream()
+            // A crash can interrupt slice deletion. Give conflicting slices a state that matches no room, so they are
+            // deleted again.
+            boolean conflicts = coverage.slices().stream()
                     .anyMatch(other -> other.range().overlapsOffsets(range)
-                            || known.room().epoch() != stored.room().epoch());
+                            || coverage.room().epoch() != stored.room().epoch());
             RoomState room = conflicts
                     ? ProjectCoverage.NONE.room()
-                    : range.next() >= known.next() ? stored.room() : known.room();
-            put(project, known.with(room));
+                    : range.next() >= coverage.next() ? stored.room() : coverage.room();
+            put(project, coverage.with(room));
             put(project, new Slice(partition, stored.checkpoint()));
         });
     }
@@ -143,14 +144,14 @@ final class LogIndexCatalog implements Closeable {
         return slices;
     }
 
-    /** Whether there was no partition. */
+    /** Whether no partition existed when the catalog was opened. */
     boolean isNew() {
         return isNew;
     }
 
     /** Why files were deleted when it was opened; empty if none were. */
-    String loss() {
-        return loss;
+    String rebuildReason() {
+        return rebuildReason;
     }
 
     Map<String, ProjectCoverage> projects() {
@@ -161,18 +162,21 @@ final class LogIndexCatalog implements Closeable {
         return projects.getOrDefault(project, ProjectCoverage.NONE);
     }
 
-    /** Its slices must be the same as before. */
+    /** Replaces a project's coverage. The slices must be unchanged. */
     void put(String project, ProjectCoverage coverage) {
         projects.put(project, coverage);
     }
 
-    /** It is stored with the next commit of its partition. */
+    /** Adds or replaces a slice, which is persisted with its partition's next commit. */
     void put(String project, Slice slice) {
         projects.put(project, of(project).with(slice));
         partitions.computeIfAbsent(slice.partition(), _ -> new HashSet<>()).add(project);
     }
 
-    /** The slice that the events of a day from this offset on are added to. It may be empty, and is not put yet. */
+    /**
+     * Returns the slice that receives a day's events from this offset. It may be empty and not yet registered with
+     * {@code put}.
+     */
     Slice sliceFor(String project, long day, long offset) throws IOException {
         ProjectCoverage coverage = of(project);
         for (Slice each : coverage.slices()) {
@@ -182,7 +186,7 @@ final class LogIndexCatalog implements Closeable {
         }
         LogIndexPartition last = partitions.floorKey(new LogIndexPartition(folder, day, Integer.MAX_VALUE));
         if (last != null && accepts(last, day) && coverage.in(last).isEmpty()) {
-            // It can have documents of a slice that was removed without them.
+            // The partition may still hold documents of a removed slice.
             writer(last).delete(project);
             return new Slice(last, LogIndexCheckpoint.emptyAt(offset));
         }
@@ -198,7 +202,7 @@ final class LogIndexCatalog implements Closeable {
         return partition.day == day && partition.documents < documentsMax;
     }
 
-    /** Valid until the next call of this class. */
+    /** Returns the partition's writer, which is valid until the next call to this catalog. */
     LogIndexWriter writer(LogIndexPartition partition) throws IOException {
         LogIndexWriter open = writers.get(partition);
         if (open == null) {
@@ -236,11 +240,12 @@ final class LogIndexCatalog implements Closeable {
     }
 
     /**
-     * Removes a project's slice, and the partition with its last one.
+     * Removes a project's slice, and the partition if that was its last slice.
      *
-     * @param erases false to leave its documents until then, which needs no disk space
+     * @param deletesDocuments false to leave the documents until the partition is removed, which needs no disk
+     *     space
      */
-    void remove(String project, LogIndexPartition partition, boolean erases) throws IOException {
+    void remove(String project, LogIndexPartition partition, boolean deletesDocuments) throws IOException {
         projects.put(project, of(project).without(partition));
         Set<String> others = partitions.getOrDefault(partition, new HashSet<>());
         others.remove(project);
@@ -249,7 +254,7 @@ final class LogIndexCatalog implements Closeable {
             partition.expire();
             IOUtils.close(writers.remove(partition));
             IOUtils.rm(partition.folder);
-        } else if (erases) {
+        } else if (deletesDocuments) {
             writer(partition).delete(project);
         }
     }
@@ -263,11 +268,11 @@ final class LogIndexCatalog implements Closeable {
     }
 
     /** Throws if a writer has failed, or if a partition on which a search has failed is damaged. */
-    void check(boolean suspects) throws IOException {
+    void check(boolean verifiesSuspects) throws IOException {
         for (LogIndexWriter each : writers.values()) {
             each.ensureOpen();
         }
-        if (suspects) {
+        if (verifiesSuspects) {
             for (LogIndexPartition each : partitions.keySet()) {
                 if (each.isSuspect()) {
                     each.verify();
@@ -314,7 +319,7 @@ final class LogIndexCatalog implements Closeable {
         return partitions.keySet().stream().mapToLong(each -> each.bytes).sum();
     }
 
-    /** Drops what is not committed. Searches keep their readers until {@link #closeReaders}. */
+    /** Closes the writers and discards uncommitted changes. Searches keep their readers until {@link #closeReaders}. */
     @Override
     public void close() throws IOException {
         List<LogIndexWriter> open = List.copyOf(writers.values());

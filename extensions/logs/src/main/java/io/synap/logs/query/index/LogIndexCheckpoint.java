@@ -7,11 +7,13 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The events of a project that one partition has indexed. It is stored in the commit of Lucene, with the documents. Immutable.
+ * The range of a project's events that one partition has indexed. It is stored atomically with the documents in the
+ * Lucene commit. Immutable.
  *
- * @param events how many the range had when it was indexed or compared with the room; less if that is not known
- * @param marks some of the indexed events, the newest last. A crash or a restore can take events back, and later ones get their
- *     offsets; the index is right up to the last mark that the room still has
+ * @param events the event count of the range when it was last indexed or compared with the room; a lower bound if
+ *     unknown
+ * @param marks checksums of sampled events, newest last. A crash or restore can roll back events and reuse their
+ *     offsets; the index is valid up to the last mark that still matches the room
  */
 record LogIndexCheckpoint(BatchRange range, long events, List<Mark> marks) {
     record Mark(long offset, long checksum) {
@@ -36,27 +38,27 @@ record LogIndexCheckpoint(BatchRange range, long events, List<Mark> marks) {
     }
 
     /**
-     * After this event. The distances between the marks grow with their age, so there are few.
+     * Returns the checkpoint after indexing an event. Marks are thinned out with age, so few are kept.
      *
-     * @param times of all records, with those of the event
+     * @param times the time range of all records, including this event's
      */
     LogIndexCheckpoint after(RoomEvent<byte[]> event, BatchRange times) {
-        List<Mark> kept = new ArrayList<>(marks);
-        kept.add(Mark.of(event));
-        for (int i = kept.size() - 2; i > 0; i--) {
-            long later = kept.get(i + 1).offset();
-            if (later - kept.get(i - 1).offset() <= 4 * (event.offset() - later)) {
-                kept.remove(i);
+        List<Mark> retainedMarks = new ArrayList<>(marks);
+        retainedMarks.add(Mark.of(event));
+        for (int i = retainedMarks.size() - 2; i > 0; i--) {
+            long later = retainedMarks.get(i + 1).offset();
+            if (later - retainedMarks.get(i - 1).offset() <= 4 * (event.offset() - later)) {
+                retainedMarks.remove(i);
             }
         }
-        return new LogIndexCheckpoint(times.withOffsets(first(), event.offset() + 1), events + 1, List.copyOf(kept));
+        return new LogIndexCheckpoint(times.withOffsets(first(), event.offset() + 1), events + 1, List.copyOf(retainedMarks));
     }
 
-    /** Without the last mark, and the events since the one before it. */
-    LogIndexCheckpoint back() {
-        List<Mark> kept = List.copyOf(marks.subList(0, marks.size() - 1));
-        long next = kept.isEmpty() ? first() : kept.getLast().offset() + 1;
-        return new LogIndexCheckpoint(range.withOffsets(first(), next), 0, kept);
+    /** Rolls back to the previous mark. */
+    LogIndexCheckpoint rollBackOneMark() {
+        List<Mark> retainedMarks = List.copyOf(marks.subList(0, marks.size() - 1));
+        long next = retainedMarks.isEmpty() ? first() : retainedMarks.getLast().offset() + 1;
+        return new LogIndexCheckpoint(range.withOffsets(first(), next), 0, retainedMarks);
     }
 
     LogIndexCheckpoint withOffsets(long otherFirst, long otherNext) {

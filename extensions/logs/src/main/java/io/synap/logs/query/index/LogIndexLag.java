@@ -10,7 +10,7 @@ import io.synap.extension.text.SnakeCaseJson;
  * @param millis for how long the oldest of them has waited, without those of earlier days that are backfilled
  */
 public record LogIndexLag(LogIndexStatus status, long batches, long millis) {
-    /** As answers show it. */
+    /** Returns the API representation. */
     public ObjectNode json() {
         return SnakeCaseJson.object()
                 .put("state", status.state().text())

@@ -19,8 +19,9 @@ import org.apache.lucene.store.NIOFSDirectory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Lucene index: records of all projects that were ingested on one day, in UTC. Its folder has the date and a number, because a
- * day can have several. Its reader is opened when a search needs it. Thread-safe; its methods wait for files.
+ * One Lucene index, holding all projects' records ingested on one UTC day. Its directory is named by date and sequence
+ * number, because a day can have several partitions. The reader is opened on demand. Thread-safe; methods block on file
+ * I/O.
  */
 final class LogIndexPartition {
     static final Comparator<LogIndexPartition> OLDEST_FIRST =
@@ -28,7 +29,7 @@ final class LogIndexPartition {
 
     private static final Pattern NAME = Pattern.compile("(\\d{4}-\\d\\d-\\d\\d)\\.(0|[1-9]\\d{0,8})");
 
-    /** Since 1970. */
+    /** The ingestion day, in days since the epoch. */
     final long day;
 
     final int number;
@@ -40,7 +41,7 @@ final class LogIndexPartition {
 
     // Guarded by this.
     private @Nullable DirectoryReader reader;
-    /** The reader is that of a writer, so it has documents that no commit has. */
+    /** Whether the reader is a writer's near-real-time reader, which includes uncommitted documents. */
     private boolean isPinned;
 
     private boolean isVerified;
@@ -48,7 +49,7 @@ final class LogIndexPartition {
 
     private volatile boolean isSuspect;
 
-    /** The files cannot be used, and waiting does not help. */
+    /** The partition's files are corrupt, so retrying cannot succeed. */
     static final class DamagedIndexException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -66,7 +67,7 @@ final class LogIndexPartition {
         this.folder = parent.resolve(LocalDate.ofEpochDay(day) + "." + number);
     }
 
-    /** Empty if the name is not that of a partition. */
+    /** Parses a directory name. Returns empty if it is not a partition name. */
     static Optional<LogIndexPartition> named(Path parent, String folder) {
         Matcher name = NAME.matcher(folder);
         try {
@@ -92,12 +93,12 @@ final class LogIndexPartition {
         return reader;
     }
 
-    private DirectoryReader openCommit(boolean maps) throws IOException {
+    private DirectoryReader openCommit(boolean usesMmap) throws IOException {
         // Lucene would create the folder.
         if (!Files.isDirectory(folder)) {
             throw new NoSuchFileException(folder.toString());
         }
-        Directory directory = maps ? FSDirectory.open(folder) : new NIOFSDirectory(folder);
+        Directory directory = usesMmap ? FSDirectory.open(folder) : new NIOFSDirectory(folder);
         DirectoryReader opened = DirectoryReader.open(directory);
         opened.getReaderCacheHelper().addClosedListener(_ -> directory.close());
         return opened;
@@ -117,12 +118,12 @@ final class LogIndexPartition {
     /** Checks the checksums of all files that searches use. */
     synchronized void verify() throws DamagedIndexException {
         isSuspect = false;
-        // Mapped files would become resident memory.
-        try (DirectoryReader own = isPinned ? null : openCommit(false)) {
-            checkIntegrity(own);
+        // Read without mmap, which would make the files resident in memory.
+        try (DirectoryReader commitReader = isPinned ? null : openCommit(false)) {
+            checkIntegrity(commitReader);
             checkIntegrity(reader);
         } catch (IOException | RuntimeException | InternalError e) {
-            // The error is that of a mapped file which was truncated.
+            // Reading a truncated memory-mapped file throws InternalError.
             throw new DamagedIndexException(folder, e);
         }
         isVerified = true;
@@ -136,12 +137,12 @@ final class LogIndexPartition {
         }
     }
 
-    /** This process has written all its files. */
+    /** Skips verification, for a partition written entirely by this process. */
     synchronized void markVerified() {
         isVerified = true;
     }
 
-    /** A search has failed in a way that damaged files would explain. */
+    /** Flags the partition for an integrity check after a failed search. */
     void markSuspect() {
         isSuspect = true;
     }
@@ -150,7 +151,7 @@ final class LogIndexPartition {
         return isSuspect;
     }
 
-    /** Searches use this reader of the writer until {@link #unpin}. */
+    /** Serves searches from this near-real-time reader until {@link #unpin}. */
     synchronized void pin(DirectoryReader next) {
         next.incRef();
         unpin();
@@ -158,7 +159,7 @@ final class LogIndexPartition {
         isPinned = true;
     }
 
-    /** Searches use the last commit. */
+    /** Switches searches back to the last commit. */
     synchronized void unpin() {
         isPinned = false;
         closeCachedReader();
@@ -173,7 +174,7 @@ final class LogIndexPartition {
         }
     }
 
-    /** No room has its records any more. */
+    /** Closes the partition to searches, once no room retains its records. */
     synchronized void expire() {
         isExpired = true;
         unpin();

@@ -19,26 +19,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One search, over the index as it was at its start. If its time is over or the index is damaged, a method returns early and the
- * search {@link #isPartial}. Confined to one thread, which may wait. It must be closed.
+ * One search over a snapshot of the index. On timeout or index corruption, methods return early and {@link #isPartial}
+ * becomes true. Confined to one thread; methods may block. Must be closed.
  */
 public final class LogIndexSearch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexSearch.class);
 
-    /** Is given records that are counted, in no order. */
+    /** Receives the counted records in no particular order. */
     public interface Counter {
-        /** @param bytes of the body */
+        /** @param bytes the size of the record's body */
         void add(long timeNanos, long bytes);
 
-        /** Counts records whose times are from one to another. False if it needs them one by one. */
+        /** Counts several records within a time range at once. Returns false if they must be added individually. */
         default boolean addAll(long firstNanos, long lastNanos, int count) {
             return false;
         }
     }
 
-    /** Is given the records in the order of their times. */
+    /** Receives records in time order. */
     public interface Reader {
-        /** Returns whether it wants more. */
+        /** Returns true to continue reading. */
         boolean read(Found record, SearchHit hit);
     }
 
@@ -56,7 +56,7 @@ public final class LogIndexSearch implements AutoCloseable {
     private final LogIndexLag lag;
     private final boolean isIncomplete;
     private final SearchHitFetcher fetcher;
-    /** Those that can have records of the search. The newest first, so that a partial count has those. */
+    /** The slices that can contain matches, newest first, so that a partial count covers the newest records. */
     private final List<SliceSearcher> slices;
 
     private boolean isTimedOut;
@@ -85,8 +85,8 @@ public final class LogIndexSearch implements AutoCloseable {
                 .toList();
     }
 
-    private void forEachPart(PartWork work) {
-        guarded(() -> {
+    private void forEachSegment(PartWork work) {
+        runHandlingFailures(() -> {
             for (SliceSearcher slice : slices) {
                 for (SliceSearcher.SegmentCandidates part : slice.open()) {
                     work.run(part);
@@ -96,7 +96,7 @@ public final class LogIndexSearch implements AutoCloseable {
         });
     }
 
-    private void guarded(Work work) {
+    private void runHandlingFailures(Work work) {
         try {
             if (!isTimedOut && !isDamaged) {
                 work.run();
@@ -104,21 +104,22 @@ public final class LogIndexSearch implements AutoCloseable {
         } catch (LuceneSegmentSearcher.SearchTimeout e) {
             isTimedOut = true;
         } catch (IOException | InternalError e) {
-            damaged(e);
+            onCorruption(e);
         } catch (RuntimeException | AssertionError e) {
-            // Damaged files can make Lucene fail in any way. It never calls the code of the caller.
+            // Corrupt files can make Lucene throw anything. Lucene never calls the caller's code, so a Lucene stack
+            // frame identifies such a failure.
             if (Stream.of(e.getStackTrace())
                             .noneMatch(frame -> frame.getClassName().startsWith("org.apache.lucene."))
                     && !(e instanceof IndexOutOfBoundsException)) {
                 throw e;
             }
-            damaged(e);
+            onCorruption(e);
         } finally {
             close();
         }
     }
 
-    private void damaged(Throwable failure) {
+    private void onCorruption(Throwable failure) {
         LOG.warn("a search has failed, so the index is checked", failure);
         isDamaged = true;
         slices.stream()
@@ -136,7 +137,7 @@ public final class LogIndexSearch implements AutoCloseable {
                 : lag;
     }
 
-    /** Whether its time was over before it had examined all records. */
+    /** Whether the search timed out before examining all records. */
     public boolean isTimedOut() {
         return isTimedOut;
     }
@@ -153,7 +154,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     /** @param after null to start with the first record */
     public void read(boolean newestFirst, @Nullable SearchHit after, Reader reader) {
-        guarded(() -> {
+        runHandlingFailures(() -> {
             TimeOrderedHitIterator order = new TimeOrderedHitIterator(slices, newestFirst, after);
             for (List<TimeOrderedHitIterator.Next> all = order.next(fetcher.prefetchCount());
                     !all.isEmpty();
@@ -162,7 +163,7 @@ public final class LogIndexSearch implements AutoCloseable {
                 for (TimeOrderedHitIterator.Next each : all) {
                     // A query can take seconds for one record. The first is always read, so that a cursor advances.
                     if (reached != null) {
-                        LuceneSegmentSearcher.checkTime(deadlineNanos);
+                        LuceneSegmentSearcher.checkDeadline(deadlineNanos);
                     }
                     Found record = fetcher.get(each.hit().position());
                     reached = each.hit();
@@ -178,17 +179,17 @@ public final class LogIndexSearch implements AutoCloseable {
 
     public long count() {
         long[] count = {0};
-        forEachPart(part -> {
+        forEachSegment(part -> {
             count[0] += part.match().verified().cardinality();
             readEach(part, part.match().unverified(), record -> count[0]++);
         });
         return count[0];
     }
 
-    /** Two times, both included. It is empty if the first is later. */
+    /** An inclusive time range, which is empty if the first time is after the last. */
     public record Span(long firstNanos, long lastNanos) {}
 
-    /** The range of the search. Where that is open, it ends with the records that can pass. */
+    /** The search's time range. An open end is replaced by the time of the outermost candidate record. */
     public Span span() {
         Span span = new Span(
                 criteria.fromNanos == Long.MIN_VALUE ? outermost(false) : criteria.fromNanos,
@@ -198,7 +199,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     private long outermost(boolean newest) {
         long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
-        guarded(() -> new TimeOrderedHitIterator(slices, newest, null)
+        runHandlingFailures(() -> new TimeOrderedHitIterator(slices, newest, null)
                 .next(1)
                 .forEach(first -> time[0] = first.hit().timeNanos()));
         return time[0];
@@ -207,12 +208,13 @@ public final class LogIndexSearch implements AutoCloseable {
     /**
      * Counts the records by the value of a field.
      *
-     * @param counters gets an empty text for no value, and can be asked several times for a value
+     * @param counters returns the counter for a value; receives an empty string for a missing value, and may be
+     *     called repeatedly per value
      * @throws SynapException INVALID_ARGUMENT if records have no such field
      */
     public void countBy(String field, Function<String, Counter> counters) {
         if (!LuceneDocumentBuilder.isIndexed(field)) {
-            throw ExtensionRequest.invalid("'" + field + "' is no field to group by; use "
+            throw ExtensionRequest.invalid("'" + field + "' is not a field to group by; use "
                     + String.join(", ", LuceneDocumentBuilder.FIELDS) + " or " + ListQuerySchema.ATTRIBUTES + "NAME");
         }
         countBy(field, record -> LogRecordQuery.FIELDS.textOf(field, record), counters);
@@ -227,40 +229,40 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     private void countBy(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
-        forEachPart(part -> {
+        forEachSegment(part -> {
             LuceneSegmentSearcher segment = part.segment;
-            FixedBitSet unsure =
+            FixedBitSet unverified =
                     SearchPredicate.Value.unindexed(segment, key, part.match().candidates());
-            unsure.or(part.match().unverified());
-            FixedBitSet left = part.match().candidates().clone();
-            left.andNot(unsure);
-            if (!left.scanIsEmpty()) {
-                new LuceneFacetCounter(segment).countBy(key, left, counters);
+            unverified.or(part.match().unverified());
+            FixedBitSet verified = part.match().candidates().clone();
+            verified.andNot(unverified);
+            if (!verified.scanIsEmpty()) {
+                new LuceneFacetCounter(segment).countBy(key, verified, counters);
             }
             readEach(
                     part,
-                    unsure,
+                    unverified,
                     record -> counters.apply(valueOf.apply(record))
                             .add(record.timeNanos(), LuceneDocumentBuilder.bytesOf(record)));
         });
     }
 
-    /** Reads the records of some documents, and gives those that pass. */
-    private void readEach(SliceSearcher.SegmentCandidates part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
-        NumericDocValues places = part.segment.numbers(LuceneDocumentBuilder.PLACE);
+    /** Fetches the documents' records and passes the matching ones to the consumer. */
+    private void readEach(SliceSearcher.SegmentCandidates part, FixedBitSet documents, Consumer<Found> matchConsumer) throws IOException {
+        NumericDocValues positions = part.segment.numbers(LuceneDocumentBuilder.POSITION);
         for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
             List<Long> next = new ArrayList<>();
             for (int count = fetcher.prefetchCount();
                     next.size() < count && at < documents.length();
                     at = LuceneSegmentSearcher.next(documents, at + 1)) {
-                next.add(LuceneSegmentSearcher.number(places, at));
+                next.add(LuceneSegmentSearcher.number(positions, at));
             }
             fetcher.expect(next);
-            for (long place : next) {
-                part.segment.checkTime();
-                Found record = fetcher.get(place);
+            for (long position : next) {
+                part.segment.checkDeadline();
+                Found record = fetcher.get(position);
                 if (record != null && criteria.searchPredicate.test(record)) {
-                    passing.accept(record);
+                    matchConsumer.accept(record);
                 }
             }
         }

@@ -3,22 +3,22 @@ package io.synap.logs.query.index;
 import io.synap.extension.text.LowerCaseEnum;
 
 /**
- * The state of the index of a node. Immutable.
+ * The status of a node's search index. Immutable.
  *
- * @param reason why it is rebuilt or paused; empty if it is neither
+ * @param reason why the index is rebuilding or paused; otherwise empty
  * @param rebuiltMillis when the last rebuild began; 0 if there was none since the server started
- * @param rebuiltReason why that was
+ * @param rebuiltReason the cause of that rebuild
  */
 public record LogIndexStatus(State state, String reason, long rebuiltMillis, String rebuiltReason) {
     /** The lifecycle state. */
     public enum State implements LowerCaseEnum {
-        /** It checks its files. */
+        /** The index is checking its files. */
         STARTING,
-        /** It follows the rooms. */
+        /** The index is tailing the rooms. */
         READY,
-        /** It was lost or damaged, and does not have all records yet. */
+        /** The index was lost or corrupt, and does not have all records yet. */
         REBUILDING,
-        /** It cannot write, and tries again. */
+        /** The index cannot write, and is retrying. */
         PAUSED
     }
 

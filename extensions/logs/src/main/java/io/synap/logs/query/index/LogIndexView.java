@@ -4,15 +4,15 @@ import io.synap.client.room.RoomInfo;
 import java.util.Map;
 
 /**
- * What searches may read of the index. It holds no file: a partition may have later documents, which a search excludes by their
- * offsets. Immutable.
+ * A snapshot of the index coverage that searches may read. It holds no files open; searches exclude later documents by
+ * offset. Immutable.
  *
- * @param projects those whose documents were compared with their rooms
+ * @param projects the projects whose documents have been validated against their rooms
  */
 record LogIndexView(Map<String, ProjectCoverage> projects) {
     static final LogIndexView NONE = new LogIndexView(Map.of());
 
-    /** {@link ProjectCoverage#NONE} if the documents are not those of this room. */
+    /** Returns the project's coverage, or {@link ProjectCoverage#NONE} if it belongs to another epoch of the room. */
     ProjectCoverage of(String project, RoomInfo room) {
         ProjectCoverage coverage = projects.getOrDefault(project, ProjectCoverage.NONE);
         return coverage.room().epoch() == room.epoch() ? coverage : ProjectCoverage.NONE;

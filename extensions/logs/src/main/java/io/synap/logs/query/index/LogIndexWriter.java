@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Lucene's writer of one partition. Confined to the thread of {@link LogIndexer}. */
 final class LogIndexWriter implements Closeable {
-    /** A search has a few bits for each document of a segment, and the retention frees whole segments. */
+    /**
+     * Bounds the segment size, because a search needs a few bits per document of a segment and retention frees whole
+     * segments.
+     */
     private static final int MERGED_DOCUMENTS_MAX = 200_000;
 
     private final LogIndexPartition partition;
@@ -47,11 +50,11 @@ final class LogIndexWriter implements Closeable {
     }
 
     private static IndexWriterConfig config(double bufferMegabytes) {
-        // It merges only neighbours, so the documents stay in the order of their receipt, which is nearly that of their
-        // times.
+        // This policy merges only adjacent segments, so documents stay in ingestion order, which is close to time
+        // order.
         LogDocMergePolicy policy = new LogDocMergePolicy();
         policy.setMaxMergeDocs(MERGED_DOCUMENTS_MAX);
-        // A segment is one mapping.
+        // Always use compound files, so that each segment needs one memory mapping.
         policy.setNoCFSRatio(1);
         ConcurrentMergeScheduler merges = new ConcurrentMergeScheduler() {
             @Override
@@ -85,15 +88,15 @@ final class LogIndexWriter implements Closeable {
         writer.deleteDocuments(termOf(project));
     }
 
-    /** Deletes the documents of the events from one offset to before another. */
+    /** Deletes the documents of the events with offsets in [from, to). */
     void delete(String project, long from, long to) throws IOException {
-        Query places = NumericDocValuesField.newSlowRangeQuery(
-                LuceneDocumentBuilder.PLACE,
-                from * LuceneDocumentBuilder.PLACES,
-                to * LuceneDocumentBuilder.PLACES - 1);
+        Query positionRange = NumericDocValuesField.newSlowRangeQuery(
+                LuceneDocumentBuilder.POSITION,
+                from * LuceneDocumentBuilder.POSITIONS_PER_EVENT,
+                to * LuceneDocumentBuilder.POSITIONS_PER_EVENT - 1);
         writer.deleteDocuments(new BooleanQuery.Builder()
                 .add(new TermQuery(termOf(project)), Occur.FILTER)
-                .add(places, Occur.FILTER)
+                .add(positionRange, Occur.FILTER)
                 .build());
     }
 
@@ -124,7 +127,7 @@ final class LogIndexWriter implements Closeable {
         writer.commit();
     }
 
-    /** Drops what is not committed. */
+    /** Closes the writer and discards uncommitted changes. */
     @Override
     public void close() throws IOException {
         DirectoryReader last = reader;

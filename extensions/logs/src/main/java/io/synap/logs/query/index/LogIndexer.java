@@ -28,21 +28,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that keeps the index in sync with the rooms. It polls all rooms every few seconds, and at once a project
- * that a search waits for. The index is opened when there is a project. Thread-safe.
+ * The thread that keeps the search index in sync with the rooms. It polls all rooms every few seconds, and immediately
+ * polls a project that a search is waiting for. The index is opened lazily. Thread-safe.
  */
 final class LogIndexer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexer.class);
 
-    private static final Duration SWEEP_PAUSE = Duration.ofSeconds(2);
-    /** With many projects the pause is so many times as long as listing them takes. */
+    private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(2);
+    /** With many projects, the sweep interval is this multiple of the time taken to list them. */
     private static final int PAUSE_FACTOR = 100;
 
     /** During a backlog, alert rules and the panels of a dashboard share one refresh. */
     private static final Duration FAR_VIEW_AGE_MAX = Duration.ofMillis(500);
 
-    private static final Duration PUBLISH_PAUSE = Duration.ofSeconds(5);
-    private static final Duration COMMIT_PAUSE = Duration.ofSeconds(30);
+    private static final Duration PUBLISH_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(30);
     private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
 
     private final LogProjectStore store;
@@ -53,25 +53,27 @@ final class LogIndexer implements AutoCloseable {
     private final Instant started;
 
     // Confined to the thread.
-    private final Map<String, ProjectLogIndexer> feeds = new HashMap<>();
-    /** The rooms with work, by project. */
-    private final Map<String, RoomInfo> behind = new LinkedHashMap<>();
-    /** Since when each of those has had work without a break. */
-    private final Map<String, Long> behindNanos = new HashMap<>();
+    private final Map<String, ProjectLogIndexer> projectIndexers = new HashMap<>();
+    /** The rooms with pending indexing work, by project. */
+    private final Map<String, RoomInfo> laggingRooms = new LinkedHashMap<>();
+    /** The time since which each project has continuously had pending work. */
+    private final Map<String, Long> laggingSinceNanos = new HashMap<>();
 
     private @Nullable TemporaryIndexDirectory temporary;
-    private @Nullable LogIndexCatalog files;
+    private @Nullable LogIndexCatalog catalog;
     /** The catalog of the published view. After a failure it serves searches until the next one is published. */
-    private @Nullable LogIndexCatalog searched;
+    private @Nullable LogIndexCatalog publishedCatalog;
 
-    private boolean rebuilds;
-    /** After a failed write it counts as paused until a commit succeeds, because the buffer hides a full disk. */
-    private boolean recovers;
+    private boolean isRebuilding;
+    /**
+     * Set after a failed write. The index stays paused until a commit succeeds, because buffering hides a full disk.
+     */
+    private boolean isRecovering;
 
     private boolean isCommitted = true;
     private long sweepNanos = System.nanoTime();
     private long committedNanos;
-    /** When a project last had work left after its turn. */
+    /** When a project last had work left after its time slice. */
     private long unfinishedNanos = System.nanoTime();
 
     private Duration retryPause = Duration.ZERO;
@@ -88,78 +90,79 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void run() {
-        while (refreshCoordinator.await(behind.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
+        while (refreshCoordinator.await(laggingRooms.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
             try {
-                round();
+                runRound();
             } catch (SynapClientException e) {
-                // Without a leader, for example. Each step has left the positions as the documents are.
+                // This happens without a leader, for example. Retrying is safe, because each step keeps offsets and
+                // documents consistent.
                 LOG.debug("the search index cannot read the rooms", e);
-                behind.clear();
+                laggingRooms.clear();
                 refreshCoordinator.pause(Duration.ofSeconds(1));
             } catch (IOException | RuntimeException | Error e) {
-                failed(e);
+                handleFailure(e);
             }
         }
         finish();
     }
 
-    private void round() throws IOException {
-        Set<String> wanted = refreshCoordinator.takeRequestedProjects();
+    private void runRound() throws IOException {
+        Set<String> requestedProjects = refreshCoordinator.takeRequestedProjects();
         if (System.nanoTime() - sweepNanos >= 0) {
             sweep();
         }
-        wanted.forEach(this::pollProject);
-        if (files == null && behind.isEmpty() && !hasStoredIndex()) {
+        requestedProjects.forEach(this::pollProject);
+        if (catalog == null && laggingRooms.isEmpty() && !hasStoredIndex()) {
             return;
         }
-        LogIndexCatalog open = files == null ? open() : files;
-        open.check(refreshCoordinator.takeIntegrityCheckRequest());
-        boolean adds = Files.getFileStore(folder()).getUsableSpace() >= settings.freeBytesMin();
-        // One other project a round, so that searches do not wait for many, and cannot hold them up.
-        Set<String> turns = new LinkedHashSet<>(wanted);
-        mostUrgent().ifPresent(turns::add);
-        for (String project : turns) {
-            step(open, project, adds, wanted.contains(project));
+        LogIndexCatalog openCatalog = catalog == null ? open() : catalog;
+        openCatalog.check(refreshCoordinator.takeIntegrityCheckRequest());
+        boolean hasDiskSpace = Files.getFileStore(folder()).getUsableSpace() >= settings.freeBytesMin();
+        // Index one unrequested project per round, so that searches neither wait long nor starve other projects.
+        Set<String> scheduledProjects = new LinkedHashSet<>(requestedProjects);
+        mostUrgent().ifPresent(scheduledProjects::add);
+        for (String project : scheduledProjects) {
+            step(openCatalog, project, hasDiskSpace, requestedProjects.contains(project));
         }
-        rebuilds &= !adds || !behind.isEmpty();
-        boolean endsRebuild = !rebuilds && refreshCoordinator.status().state() == State.REBUILDING;
-        // The first answers must not say that the index is still starting.
+        isRebuilding &= !hasDiskSpace || !laggingRooms.isEmpty();
+        boolean endsRebuild = !isRebuilding && refreshCoordinator.status().state() == State.REBUILDING;
+        // Update the status before publishing, so that the first search responses do not report STARTING.
         if (refreshCoordinator.status().state() == State.STARTING) {
-            report(adds);
+            report(hasDiskSpace);
         }
-        if (refreshCoordinator.needsRefresh(wanted.isEmpty() && !endsRebuild ? PUBLISH_PAUSE : Duration.ZERO)) {
-            publish(open);
+        if (refreshCoordinator.needsRefresh(requestedProjects.isEmpty() && !endsRebuild ? PUBLISH_INTERVAL : Duration.ZERO)) {
+            publish(openCatalog);
         }
-        if (!isCommitted && (isOver(committedNanos, COMMIT_PAUSE) || (recovers && behind.isEmpty()))) {
-            open.commit();
+        if (!isCommitted && (hasElapsed(committedNanos, COMMIT_INTERVAL) || (isRecovering && laggingRooms.isEmpty()))) {
+            openCatalog.commit();
             isCommitted = true;
             committedNanos = System.nanoTime();
-            recovers = false;
+            isRecovering = false;
             retryPause = Duration.ZERO;
         }
-        if (!recovers) {
-            report(adds);
+        if (!isRecovering) {
+            report(hasDiskSpace);
         }
     }
 
     private Optional<String> mostUrgent() {
-        String found = null;
+        String mostUrgentProject = null;
         long highest = Long.MIN_VALUE;
-        for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
-            ProjectLogIndexer logIndexer = feeds.get(each.getKey());
+        for (Map.Entry<String, RoomInfo> each : laggingRooms.entrySet()) {
+            ProjectLogIndexer logIndexer = projectIndexers.get(each.getKey());
             long priority = logIndexer == null ? ProjectLogIndexer.URGENT : logIndexer.priority(each.getValue());
             if (priority == ProjectLogIndexer.URGENT) {
                 return Optional.of(each.getKey());
             }
-            if (found == null || priority > highest) {
-                found = each.getKey();
+            if (mostUrgentProject == null || priority > highest) {
+                mostUrgentProject = each.getKey();
                 highest = priority;
             }
         }
-        return Optional.ofNullable(found);
+        return Optional.ofNullable(mostUrgentProject);
     }
 
-    private static boolean isOver(long sinceNanos, Duration time) {
+    private static boolean hasElapsed(long sinceNanos, Duration time) {
         return System.nanoTime() - sinceNanos >= time.toNanos();
     }
 
@@ -173,31 +176,31 @@ final class LogIndexer implements AutoCloseable {
                 .forEach(room -> {
                     String project = room.room().substring(LogProjectRooms.RECORDS.length());
                     projects.add(project);
-                    note(project, room);
+                    enqueueIfLagging(project, room);
                 });
         long end = System.nanoTime();
-        sweepNanos = end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_PAUSE.toNanos(), COMMIT_PAUSE.toNanos());
-        feeds.keySet().retainAll(projects);
-        behind.keySet().retainAll(projects);
-        behindNanos.keySet().retainAll(recovers ? projects : behind.keySet());
-        long since = behindNanos.values().stream().min(Long::compare).orElse(end);
+        sweepNanos = end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_INTERVAL.toNanos(), COMMIT_INTERVAL.toNanos());
+        projectIndexers.keySet().retainAll(projects);
+        laggingRooms.keySet().retainAll(projects);
+        laggingSinceNanos.keySet().retainAll(isRecovering ? projects : laggingRooms.keySet());
+        long since = laggingSinceNanos.values().stream().min(Long::compare).orElse(end);
         store.counters().indexBehindSeconds.set(Duration.ofNanos(end - since).toSeconds());
         long batches = 0;
-        if (files != null) {
-            for (String project : files.projects().keySet()) {
+        if (catalog != null) {
+            for (String project : catalog.projects().keySet()) {
                 if (!projects.contains(project)) {
-                    files.remove(project);
-                    changed();
+                    catalog.remove(project);
+                    markDirty();
                 }
             }
-            for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
-                batches += files.of(each.getKey()).behind(each.getValue());
+            for (Map.Entry<String, RoomInfo> each : laggingRooms.entrySet()) {
+                batches += catalog.of(each.getKey()).unindexedEventCount(each.getValue());
             }
-            if (!recovers && isOver(unfinishedNanos, SWEEP_PAUSE)) {
-                files.verifyNext();
-                files.closeIdleWriters(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
+            if (!isRecovering && hasElapsed(unfinishedNanos, SWEEP_INTERVAL)) {
+                catalog.verifyNext();
+                catalog.closeIdleWriters(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
             }
-            store.counters().indexBytes.set(files.bytes());
+            store.counters().indexBytes.set(catalog.bytes());
         }
         store.counters().indexBehindBatches.set(batches);
         refreshCoordinator.readers.evict();
@@ -205,32 +208,32 @@ final class LogIndexer implements AutoCloseable {
 
     private void pollProject(String project) {
         LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
-        rooms.records().infoIfExists().ifPresent(room -> note(project, room));
+        rooms.records().infoIfExists().ifPresent(room -> enqueueIfLagging(project, room));
     }
 
-    private void note(String project, RoomInfo room) {
-        if (!feeds.containsKey(project) || feeds.get(project).hasWork(room)) {
-            behind.put(project, room);
-            behindNanos.putIfAbsent(project, System.nanoTime());
+    private void enqueueIfLagging(String project, RoomInfo room) {
+        if (!projectIndexers.containsKey(project) || projectIndexers.get(project).hasWork(room)) {
+            laggingRooms.put(project, room);
+            laggingSinceNanos.putIfAbsent(project, System.nanoTime());
         }
     }
 
-    private void step(LogIndexCatalog open, String project, boolean adds, boolean isWanted) throws IOException {
-        RoomInfo noted = behind.remove(project);
-        if (noted == null) {
+    private void step(LogIndexCatalog openCatalog, String project, boolean hasDiskSpace, boolean isRequested) throws IOException {
+        RoomInfo polledRoom = laggingRooms.remove(project);
+        if (polledRoom == null) {
             return;
         }
         ProjectLogIndexer logIndexer =
-                feeds.containsKey(project) ? feeds.get(project) : new ProjectLogIndexer(store, project, open);
-        changed();
+                projectIndexers.containsKey(project) ? projectIndexers.get(project) : new ProjectLogIndexer(store, project, openCatalog);
+        markDirty();
         try {
-            RoomInfo room = logIndexer.step(adds, isWanted || logIndexer.priority(noted) != ProjectLogIndexer.URGENT);
-            feeds.put(project, logIndexer);
-            if (adds && logIndexer.hasWork(room)) {
-                behind.put(project, room);
+            RoomInfo room = logIndexer.step(hasDiskSpace, isRequested || logIndexer.priority(polledRoom) != ProjectLogIndexer.URGENT);
+            projectIndexers.put(project, logIndexer);
+            if (hasDiskSpace && logIndexer.hasWork(room)) {
+                laggingRooms.put(project, room);
                 unfinishedNanos = System.nanoTime();
-            } else if (!recovers && !logIndexer.hasWork(room)) {
-                behindNanos.remove(project);
+            } else if (!isRecovering && !logIndexer.hasWork(room)) {
+                laggingSinceNanos.remove(project);
             }
         } catch (SynapClientException e) {
             // The next sweep finds a project with unreadable history again, and the others continue meanwhile.
@@ -240,28 +243,28 @@ final class LogIndexer implements AutoCloseable {
         }
     }
 
-    private void changed() {
+    private void markDirty() {
         refreshCoordinator.markStale();
         isCommitted = false;
     }
 
-    private void publish(LogIndexCatalog open) throws IOException {
-        open.refresh();
-        Map<String, ProjectCoverage> compared = open.projects();
-        compared.keySet().retainAll(feeds.keySet());
-        store.counters().indexBytes.set(open.bytes());
+    private void publish(LogIndexCatalog openCatalog) throws IOException {
+        openCatalog.refresh();
+        Map<String, ProjectCoverage> compared = openCatalog.projects();
+        compared.keySet().retainAll(projectIndexers.keySet());
+        store.counters().indexBytes.set(openCatalog.bytes());
         refreshCoordinator.publish(new LogIndexView(compared));
-        if (searched != null && !searched.equals(open)) {
-            searched.closeReaders();
+        if (publishedCatalog != null && !publishedCatalog.equals(openCatalog)) {
+            publishedCatalog.closeReaders();
         }
-        searched = open;
+        publishedCatalog = openCatalog;
     }
 
-    private void report(boolean adds) {
+    private void report(boolean hasDiskSpace) {
         LogIndexStatus before = refreshCoordinator.status();
-        LogIndexStatus next = !adds
+        LogIndexStatus next = !hasDiskSpace
                 ? before.with(State.PAUSED, "the disk has less free space than logs.index_free_bytes_min")
-                : rebuilds ? before.with(State.REBUILDING, before.rebuiltReason()) : before.with(State.READY, "");
+                : isRebuilding ? before.with(State.REBUILDING, before.rebuiltReason()) : before.with(State.READY, "");
         if (next.state() == State.READY && before.state() != State.READY && before.state() != State.STARTING) {
             LOG.info("search indexing has resumed");
         }
@@ -276,7 +279,7 @@ final class LogIndexer implements AutoCloseable {
         refreshCoordinator.report(next);
     }
 
-    /** The last project can be removed just before the server stops. */
+    /** Whether an index exists on disk. It can outlive the last project if that was removed just before shutdown. */
     private boolean hasStoredIndex() {
         return settings.folder().filter(Files::isDirectory).isPresent();
     }
@@ -292,35 +295,35 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private LogIndexCatalog open() throws IOException {
-        LogIndexCatalog open =
+        LogIndexCatalog openCatalog =
                 new LogIndexCatalog(folder(), store.settings().heapBytesMax(), settings.partitionRecordsMax());
-        files = open;
+        catalog = openCatalog;
         boolean hadRecords = committedNanos != 0
-                || behind.values().stream()
+                || laggingRooms.values().stream()
                         .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
-        if (!open.loss().isEmpty()) {
-            LOG.warn("the search index is rebuilt from the records, because {}", open.loss());
-            rebuild(open.loss());
-        } else if (open.isNew() && hadRecords && !rebuilds) {
+        if (!openCatalog.rebuildReason().isEmpty()) {
+            LOG.warn("the search index is rebuilt from the records, because {}", openCatalog.rebuildReason());
+            rebuild(openCatalog.rebuildReason());
+        } else if (openCatalog.isNew() && hadRecords && !isRebuilding) {
             LOG.warn("the search index is missing, and is built from the records");
             rebuild("the index was missing");
         }
         committedNanos = System.nanoTime();
-        changed();
-        return open;
+        markDirty();
+        return openCatalog;
     }
 
     private void rebuild(String reason) {
-        rebuilds = true;
-        recovers = false;
+        isRebuilding = true;
+        isRecovering = false;
         store.counters().indexRebuilds.increment();
         report(new LogIndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
     }
 
     /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */
-    private void failed(Throwable failure) {
+    private void handleFailure(Throwable failure) {
         try {
-            closeFiles();
+            closeCatalog();
             if (failure instanceof LogIndexPartition.DamagedIndexException damaged) {
                 refreshCoordinator.publish(LogIndexView.NONE);
                 LOG.warn("the search index is damaged, and is rebuilt from the records: {}", failure.getMessage());
@@ -338,8 +341,8 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void pause(Throwable failure) {
-        recovers = true;
-        // The reason reaches all who may search, so only the log has the names of files.
+        isRecovering = true;
+        // Every search user sees the status reason, so file names go only to the server log.
         LOG.warn("the search index cannot be written: {}", failure.toString());
         LOG.debug("the failure of the search index", failure);
         report(refreshCoordinator
@@ -347,32 +350,32 @@ final class LogIndexer implements AutoCloseable {
                 .with(State.PAUSED, "its files cannot be written; the server's log has the cause"));
     }
 
-    private void closeFiles() throws IOException {
-        LogIndexCatalog open = files;
-        files = null;
-        feeds.clear();
-        behind.clear();
+    private void closeCatalog() throws IOException {
+        LogIndexCatalog openCatalog = catalog;
+        catalog = null;
+        projectIndexers.clear();
+        laggingRooms.clear();
         sweepNanos = System.nanoTime();
-        if (open != null) {
-            if (!open.equals(searched)) {
-                open.closeReaders();
+        if (openCatalog != null) {
+            if (!openCatalog.equals(publishedCatalog)) {
+                openCatalog.closeReaders();
             }
-            open.close();
+            openCatalog.close();
         }
     }
 
     private void finish() {
         refreshCoordinator.publish(LogIndexView.NONE);
         try {
-            if (searched != null) {
-                searched.closeReaders();
+            if (publishedCatalog != null) {
+                publishedCatalog.closeReaders();
             }
             try {
-                if (files != null && temporary == null && !isCommitted) {
-                    files.commit();
+                if (catalog != null && temporary == null && !isCommitted) {
+                    catalog.commit();
                 }
             } finally {
-                closeFiles();
+                closeCatalog();
             }
             if (temporary != null) {
                 temporary.close();

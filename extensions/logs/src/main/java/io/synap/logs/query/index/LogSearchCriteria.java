@@ -19,12 +19,12 @@ import java.util.stream.Stream;
 
 /** The search criteria for one project's records. Immutable. */
 public final class LogSearchCriteria {
-    private static final long NANOS = 1_000_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
     private static final Set<String> BOUNDS = Set.of("gt", "gte", "lt", "lte");
 
     final String project;
     final long fromNanos;
-    /** Not included. */
+    /** The exclusive end of the time range. */
     final long toNanos;
 
     final SearchPredicate searchPredicate;
@@ -37,10 +37,10 @@ public final class LogSearchCriteria {
     }
 
     /**
-     * Records by their time and their stream. The range includes its start, and not its end.
+     * Selects records by stream and by the time range [fromNanos, toNanos).
      *
      * @param streams tests the labels
-     * @param substrings texts that the bodies must contain. They are a hint: other records can be found too
+     * @param substrings strings that the bodies must contain; only a hint, so other records can match too
      */
     public static LogSearchCriteria ofStreams(
             String project,
@@ -48,17 +48,17 @@ public final class LogSearchCriteria {
             long toNanos,
             Predicate<SortedMap<String, String>> streams,
             List<String> substrings) {
-        List<SearchPredicate> all = new ArrayList<>(List.of(new SearchPredicate.Labels(streams)));
-        substrings.forEach(each -> all.add(PhrasePredicate.hint(each)));
-        return new LogSearchCriteria(project, fromNanos, toNanos, new SearchPredicate.All(all));
+        List<SearchPredicate> conjuncts = new ArrayList<>(List.of(new SearchPredicate.Labels(streams)));
+        substrings.forEach(each -> conjuncts.add(PhrasePredicate.hint(each)));
+        return new LogSearchCriteria(project, fromNanos, toNanos, new SearchPredicate.All(conjuncts));
     }
 
-    /** Records of a range of milliseconds in which one of these indexed fields has one of its values. */
+    /** Selects the records in a time range for which any of the indexed fields has one of its listed values. */
     public static LogSearchCriteria ofAny(
             String project, long fromMillis, long toMillis, Map<String, Set<String>> values) {
-        List<SearchPredicate> ways = new ArrayList<>();
-        values.forEach((field, wanted) -> ways.add(SearchPredicate.Value.in(field, wanted)));
-        return new LogSearchCriteria(project, nanos(fromMillis, 0), nanos(toMillis, 0), SearchPredicate.any(ways));
+        List<SearchPredicate> alternatives = new ArrayList<>();
+        values.forEach((field, acceptedValues) -> alternatives.add(SearchPredicate.Value.in(field, acceptedValues)));
+        return new LogSearchCriteria(project, nanos(fromMillis, 0), nanos(toMillis, 0), SearchPredicate.any(alternatives));
     }
 
     /**
@@ -71,8 +71,8 @@ public final class LogSearchCriteria {
     }
 
     /**
-     * @param byText whether a record can pass by {@code q}
-     * @param patternIds a record can also pass by one of these patterns, in place of {@code q}
+     * @param byText whether a record can match through {@code q}
+     * @param patternIds records of these patterns match even if {@code q} does not
      */
     public static LogSearchCriteria of(
             LogProjectStore store,
@@ -84,7 +84,7 @@ public final class LogSearchCriteria {
         var _ = LogRecordQuery.filter(arguments);
         long from = Long.MIN_VALUE;
         long to = Long.MAX_VALUE;
-        List<SearchPredicate> all = new ArrayList<>();
+        List<SearchPredicate> conjuncts = new ArrayList<>();
         for (Map.Entry<String, JsonNode> each : arguments.properties()) {
             String name = switch (each.getKey()) {
                 case "from" -> "time_ms__gte";
@@ -104,32 +104,32 @@ public final class LogSearchCriteria {
                 from = operator.startsWith("g") ? Math.max(from, nanos) : from;
                 to = operator.startsWith("l") ? Math.min(to, nanos) : to;
             } else {
-                all.add(filters.compile(field, operator, each.getValue()));
+                conjuncts.add(filters.compile(field, operator, each.getValue()));
             }
         }
         if (from > to) {
             throw ExtensionRequest.invalid("the range is backwards: from is later than to");
         }
-        List<SearchPredicate> ways = new ArrayList<>();
+        List<SearchPredicate> alternatives = new ArrayList<>();
         if (byText) {
-            ways.add(SearchQueryParser.parse(textOf(arguments), filters));
+            alternatives.add(SearchQueryParser.parse(textOf(arguments), filters));
         }
         if (!patternIds.isEmpty()) {
-            ways.add(filters.compilePatternFilter(patternIds));
+            alternatives.add(filters.compilePatternFilter(patternIds));
         }
-        all.add(SearchPredicate.any(ways));
+        conjuncts.add(SearchPredicate.any(alternatives));
         if (arguments.hasNonNull("search")) {
             Stream.of(arguments.get("search").asText().split("\\s+"))
                     .map(PhrasePredicate::hint)
-                    .forEach(all::add);
-            all.add(new SearchPredicate.Unindexed(
+                    .forEach(conjuncts::add);
+            conjuncts.add(new SearchPredicate.Unindexed(
                     LogRecordQuery.filter(SnakeCaseJson.object().set("search", arguments.get("search")))));
         }
-        return new LogSearchCriteria(project, from, to, new SearchPredicate.All(all));
+        return new LogSearchCriteria(project, from, to, new SearchPredicate.All(conjuncts));
     }
 
-    /** The test of {@code q} alone, for records that are read without the index. */
-    public static Predicate<Found> testOfText(LogProjectStore store, String project, ObjectNode arguments) {
+    /** Returns the predicate for {@code q} alone, for records read without the index. */
+    public static Predicate<Found> textPredicate(LogProjectStore store, String project, ObjectNode arguments) {
         return SearchQueryParser.parse(textOf(arguments), new SearchFilterCompiler(store.rooms(project)))::test;
     }
 
@@ -142,6 +142,6 @@ public final class LogSearchCriteria {
     }
 
     static long nanos(long millis, int later) {
-        return (Math.clamp(millis, Long.MIN_VALUE / NANOS, Long.MAX_VALUE / NANOS - 1) + later) * NANOS;
+        return (Math.clamp(millis, Long.MIN_VALUE / NANOS_PER_MILLI, Long.MAX_VALUE / NANOS_PER_MILLI - 1) + later) * NANOS_PER_MILLI;
     }
 }

@@ -15,25 +15,27 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index of a node, for all its projects. Its thread starts with the first search or with {@link #start}. A search first waits
- * up to 5 seconds for records that are not indexed yet, unless they are many. Thread-safe; its methods wait.
+ * A node's search index for all projects. The indexer thread starts with the first search or with {@link #start}. A
+ * search waits up to 5 seconds for unindexed records, unless the lag is large. Thread-safe; methods block.
  *
- * <p>Times are nanoseconds since 1970. A range includes its start, and not its end. The methods throw PROJECT_NOT_FOUND.
+ * <p>Times are epoch nanoseconds, and ranges are half-open. Methods throw PROJECT_NOT_FOUND.
  */
 public final class LogSearchIndex implements AutoCloseable {
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
-    /** Of compressed records; it takes about a second to index so many. */
+    /**
+     * The largest lag, in compressed record bytes, that a search waits for. Indexing this much takes about a second.
+     */
     private static final long AWAITED_BYTES_MAX = 2 << 20;
 
-    /** @param partial whether the time was over, a limit was reached, or the index is rebuilt or paused */
+    /** @param partial whether the search timed out, reached a limit, or ran while the index was rebuilding or paused */
     public record Result<T>(T value, boolean partial, LogIndexLag lag) {}
 
     private final LogProjectStore store;
     private final LogIndexer indexer;
     private @Nullable IndexRefreshCoordinator refreshCoordinator;
 
-    /** Starts nothing. */
+    /** Creates the index without starting the indexer. */
     public LogSearchIndex(LogProjectStore store) {
         this(store, store.settings().index());
     }
@@ -44,7 +46,7 @@ public final class LogSearchIndex implements AutoCloseable {
         this.indexer = new LogIndexer(store, settings);
     }
 
-    /** Follows the rooms from here on. Further calls do nothing. */
+    /** Starts the indexer. Idempotent. */
     public void start() {
         var _ = refreshCoordinator();
     }
@@ -56,51 +58,54 @@ public final class LogSearchIndex implements AutoCloseable {
         return refreshCoordinator;
     }
 
-    /** @param time after which the search returns what it has */
-    public LogIndexSearch search(LogSearchCriteria criteria, Duration time) {
-        return search(criteria, time, WAIT_MAX);
+    /** @param timeout the time after which the search returns partial results */
+    public LogIndexSearch search(LogSearchCriteria criteria, Duration timeout) {
+        return search(criteria, timeout, WAIT_MAX);
     }
 
-    /** Does not wait for the index. It sees all that an earlier search has seen. */
-    public LogIndexSearch searchAtOnce(LogSearchCriteria criteria, Duration time) {
-        return search(criteria, time, Duration.ZERO);
+    /** Searches without waiting for the index to catch up. It sees at least everything that earlier searches saw. */
+    public LogIndexSearch searchAtOnce(LogSearchCriteria criteria, Duration timeout) {
+        return search(criteria, timeout, Duration.ZERO);
     }
 
-    private LogIndexSearch search(LogSearchCriteria criteria, Duration time, Duration waitMax) {
+    private LogIndexSearch search(LogSearchCriteria criteria, Duration timeout, Duration waitMax) {
         String project = criteria.project;
         LogProjectRooms rooms = store.rooms(project);
-        Set<String> hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
+        Set<String> hiddenSources = UploadedFileMetadata.deletedIds(store.metadata(), project);
         RoomInfo room = rooms.records().info();
-        IndexRefreshCoordinator running = refreshCoordinator();
-        LogIndexView view = running.view(
-                project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
+        IndexRefreshCoordinator coordinator = refreshCoordinator();
+        LogIndexView view = coordinator.view(
+                project, each -> each.of(project, room).isCaughtUpWith(room), each -> isFarBehind(each, project, room), waitMax);
         ProjectCoverage coverage = view.of(project, room);
-        LogIndexStatus status = running.status();
+        LogIndexStatus status = coordinator.status();
         boolean isReady = status.state() == LogIndexStatus.State.READY;
-        boolean isIncomplete = (coverage.tail(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
+        boolean isIncomplete = (coverage.tailEventCount(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
                 || coverage.hasGapAt(room, criteria.fromNanos, criteria.toNanos)
                 || (coverage.hasRemoved(room) && !waitMax.isZero());
-        if (isReady && coverage.behind(room) > coverage.tail(room)) {
+        if (isReady && coverage.unindexedEventCount(room) > coverage.tailEventCount(room)) {
             status = status.with(LogIndexStatus.State.REBUILDING, "earlier days are being indexed");
         }
-        LogIndexLag lag = new LogIndexLag(status, coverage.behind(room), millisBehind(rooms, coverage, room));
+        LogIndexLag lag = new LogIndexLag(status, coverage.unindexedEventCount(room), millisBehind(rooms, coverage, room));
         long first = ProjectCoverage.RoomState.of(room).first();
         return new LogIndexSearch(
-                new SliceSearcher.Filter(criteria, first, hidden, System.nanoTime() + time.toNanos()),
+                new SliceSearcher.Filter(criteria, first, hiddenSources, System.nanoTime() + timeout.toNanos()),
                 new LogIndexSearch.Scope(rooms, coverage, lag, isIncomplete),
-                running);
+                coordinator);
     }
 
-    /** An index that has not looked at the project yet can have all of it. The tail is indexed before the gaps. */
-    private static boolean isFar(LogIndexView view, String project, RoomInfo room) {
+    /**
+     * Whether the lag is too large to wait for. A project that is not in the view yet may be fully indexed. The tail is
+     * indexed before the gaps.
+     */
+    private static boolean isFarBehind(LogIndexView view, String project, RoomInfo room) {
         ProjectCoverage coverage = view.of(project, room);
-        long events = coverage.tail(room) > 0 ? coverage.tail(room) : coverage.behind(room);
+        long events = coverage.tailEventCount(room) > 0 ? coverage.tailEventCount(room) : coverage.unindexedEventCount(room);
         return view.projects().containsKey(project)
                 && events * (room.bytes() / Math.max(1, room.length())) > AWAITED_BYTES_MAX;
     }
 
     private long millisBehind(LogProjectRooms rooms, ProjectCoverage coverage, RoomInfo room) {
-        if (coverage.tail(room) == 0) {
+        if (coverage.tailEventCount(room) == 0) {
             return 0;
         }
         return rooms
@@ -114,8 +119,8 @@ public final class LogSearchIndex implements AutoCloseable {
     }
 
     /**
-     * Maps an offset of a project's room to the first one from there on that can have records of a range of milliseconds. It skips whole
-     * days of ingestion, and only those that are indexed. It neither starts the index nor waits for it.
+     * Returns a function that advances a room offset past indexed ingestion days with no records in the time range.
+     * Neither starts the index nor waits for it.
      */
     public synchronized LongUnaryOperator skipping(String project, RoomInfo room, long fromMillis, long toMillis) {
         ProjectCoverage coverage = refreshCoordinator == null
@@ -131,7 +136,7 @@ public final class LogSearchIndex implements AutoCloseable {
         return lag(project, Duration.ZERO);
     }
 
-    /** The indexing lag after the wait of a search. */
+    /** The indexing lag after waiting for the index to catch up, as a search does. */
     public LogIndexLag awaitedLag(String project) {
         return lag(project, WAIT_MAX);
     }
@@ -148,8 +153,8 @@ public final class LogSearchIndex implements AutoCloseable {
      *
      * @param arguments see {@link LogSearchCriteria#of}, which also checks them without a search
      */
-    public Result<Long> count(String project, ObjectNode arguments, Duration time) {
-        try (LogIndexSearch search = search(LogSearchCriteria.of(store, project, arguments), time)) {
+    public Result<Long> count(String project, ObjectNode arguments, Duration timeout) {
+        try (LogIndexSearch search = search(LogSearchCriteria.of(store, project, arguments), timeout)) {
             return new Result<>(search.count(), search.isPartial(), search.lag());
         }
     }

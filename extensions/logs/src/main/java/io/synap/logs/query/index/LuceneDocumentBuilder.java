@@ -26,31 +26,33 @@ import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.BytesRefBuilder;
 
 /**
- * Builds a record's Lucene document. It has no stored text: {@link #PLACE} leads to the record in its room. Confined to
+ * Builds a record's Lucene document. No text is stored: {@link #POSITION} locates the record in its room. Confined to
  * one thread.
  *
- * <p>A term of {@link #KEYS} is the name of a field, a zero and the value. A term without a value says that the record has one
- * which is not indexed, so that a search must read the record.
+ * <p>A {@link #KEYS} term is a field name, a NUL and the value. An empty value means that the real value is not
+ * indexed, so a search must read the record.
  */
 final class LuceneDocumentBuilder {
-    /** Another number makes the server rebuild its index. */
+    /** The index format version. Changing it triggers a rebuild. */
     static final String FORMAT = "4";
 
     static final String WORDS = "words";
     static final String KEYS = "keys";
     static final String TIME = "time";
     static final String BYTES = "bytes";
-    /** The offset of the event times {@link #PLACES}, and the index in it. */
-    static final String PLACE = "place";
+    /**
+     * The record's position: the event offset times {@link #POSITIONS_PER_EVENT}, plus the record's index in the event.
+     */
+    static final String POSITION = "place";
 
-    static final int PLACES = 512;
+    static final int POSITIONS_PER_EVENT = 512;
 
-    // Names in KEYS, beside those of the fields.
+    // Reserved names in KEYS, in addition to the record field names.
     static final String PROJECT = "project";
     static final String STREAM = "stream";
-    /** It has a word that is cut. */
+    /** Marks a document that has a truncated word. */
     static final String LONG_WORD = "long";
-    /** It has attributes whose names are not indexed. */
+    /** Marks a document that has unindexed attributes. */
     static final String MORE_ATTRIBUTES = "more";
 
     /** The fields of records whose values are indexed, beside the attributes. */
@@ -65,14 +67,14 @@ final class LuceneDocumentBuilder {
     private final WordTerms words = new WordTerms();
     private final KeyTerms keys = new KeyTerms();
     private final Field time = NumericDocValuesField.indexedField(TIME, 0);
-    private final Field place = NumericDocValuesField.indexedField(PLACE, 0);
+    private final Field position = NumericDocValuesField.indexedField(POSITION, 0);
     private final Field bytes = new NumericDocValuesField(BYTES, 0);
-    /** The words come first, because they tell whether one is cut. */
+    /** The words field comes first, because tokenizing it can add the {@link #LONG_WORD} key. */
     private final List<IndexableField> document = List.of(
             new Field(WORDS, words, type(IndexOptions.DOCS_AND_FREQS_AND_POSITIONS)),
             new Field(KEYS, keys, type(IndexOptions.DOCS)),
             time,
-            place,
+            position,
             bytes);
 
     private Map<String, String> labels = Map.of();
@@ -96,10 +98,10 @@ final class LuceneDocumentBuilder {
                         && !field.equals(ListQuerySchema.ATTRIBUTES + LogRecord.TEMPLATE));
     }
 
-    /** Valid until the next call. */
+    /** Builds the document, which is reused by the next call. */
     List<IndexableField> of(Found record, long offset) {
         time.setLongValue(record.timeNanos());
-        place.setLongValue(offset * PLACES + record.index());
+        position.setLongValue(offset * POSITIONS_PER_EVENT + record.index());
         bytes.setLongValue(bytesOf(record));
         words.texts = IndexTokenizer.textsOf(record.entry());
         keys.count = 0;
@@ -172,12 +174,12 @@ final class LuceneDocumentBuilder {
                     return false;
                 }
                 reader.start(texts.get(next++));
-                // No phrase leads from one text into the next.
+                // Leave a position gap, so that a phrase cannot span two texts.
                 step.setPositionIncrement(2);
             }
             reader.copyTo(word);
             term.setBytesRef(word.get());
-            if (reader.isCut()) {
+            if (reader.isTruncated()) {
                 keys.add("", LONG_WORD, "");
             }
             return true;
@@ -191,17 +193,17 @@ final class LuceneDocumentBuilder {
         private int count;
         private int next;
 
-        /** The record before mostly has the same one at the same place, and then it is not encoded again. */
+        /** A cached encoded term. Consecutive records usually have the same key at the same index. */
         private record Key(String prefix, String name, String value, BytesRef term) {}
 
         void add(String prefix, String name, String value) {
             if (count == all.size()) {
                 all.add(new Key(prefix, name, value, key(prefix + name, value)));
             } else {
-                Key known = all.get(count);
-                boolean isSame = known.name().equals(name)
-                        && known.value().equals(value)
-                        && known.prefix().equals(prefix);
+                Key cached = all.get(count);
+                boolean isSame = cached.name().equals(name)
+                        && cached.value().equals(value)
+                        && cached.prefix().equals(prefix);
                 if (!isSame) {
                     all.set(count, new Key(prefix, name, value, key(prefix + name, value)));
                 }

@@ -8,36 +8,36 @@ import org.apache.lucene.util.FixedBitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts documents of a segment by a value. The index knows the earliest and the latest time of each block of documents, so most
- * of them are counted without their own times. Confined to one thread.
+ * Counts a segment's documents by field value. The index stores each block's minimum and maximum time, so most
+ * documents are counted without reading their timestamps. Confined to one thread.
  */
 final class LuceneFacetCounter {
     private final LuceneSegmentSearcher segment;
     /** The documents of one value and one block that are not counted yet. */
-    private final int[] waiting = new int[4096];
+    private final int[] pendingDocuments = new int[4096];
 
     LuceneFacetCounter(LuceneSegmentSearcher segment) {
         this.segment = segment;
     }
 
-    /** @param left the documents to count; it is changed */
-    void countBy(String key, FixedBitSet left, Function<String, LogIndexSearch.Counter> counters) throws IOException {
-        segment.values(key, left, (value, term) -> {
+    /** @param uncounted the documents to count; modified by this method */
+    void countBy(String key, FixedBitSet uncounted, Function<String, LogIndexSearch.Counter> counters) throws IOException {
+        segment.values(key, uncounted, (value, term) -> {
             Group group = new Group(counters.apply(value.utf8ToString()));
-            segment.documents(term, left, document -> {
-                left.clear(document);
+            segment.documents(term, uncounted, document -> {
+                uncounted.clear(document);
                 group.add(document);
             });
             group.flush();
         });
-        if (!left.scanIsEmpty()) {
-            Group without = new Group(counters.apply(""));
-            for (int at = LuceneSegmentSearcher.next(left, 0);
-                    at < left.length();
-                    at = LuceneSegmentSearcher.next(left, at + 1)) {
-                without.add(at);
+        if (!uncounted.scanIsEmpty()) {
+            Group missingValueGroup = new Group(counters.apply(""));
+            for (int at = LuceneSegmentSearcher.next(uncounted, 0);
+                    at < uncounted.length();
+                    at = LuceneSegmentSearcher.next(uncounted, at + 1)) {
+                missingValueGroup.add(at);
             }
-            without.flush();
+            missingValueGroup.flush();
         }
     }
 
@@ -61,10 +61,10 @@ final class LuceneFacetCounter {
                 flush();
                 blocks.advance(document);
                 lastOfBlock = blocks.maxDocID(0);
-            } else if (count == waiting.length) {
+            } else if (count == pendingDocuments.length) {
                 flush();
             }
-            waiting[count++] = document;
+            pendingDocuments[count++] = document;
         }
 
         void flush() throws IOException {
@@ -75,8 +75,8 @@ final class LuceneFacetCounter {
                 }
                 for (int i = 0; i < count; i++) {
                     counter.add(
-                            LuceneSegmentSearcher.number(numbers.times(), waiting[i]),
-                            LuceneSegmentSearcher.number(numbers.bytes(), waiting[i]));
+                            LuceneSegmentSearcher.number(numbers.times(), pendingDocuments[i]),
+                            LuceneSegmentSearcher.number(numbers.bytes(), pendingDocuments[i]));
                 }
             }
             count = 0;

@@ -24,14 +24,17 @@ import org.apache.lucene.util.FixedBitSet;
 import org.apache.lucene.util.StringHelper;
 import org.jspecify.annotations.Nullable;
 
-/** A segment of the index during one search. Its methods keep the documents of {@code within} that have a property. Confined to one thread. */
+/**
+ * One Lucene segment during one search. The {@code with…} methods return the matching subset of {@code within}.
+ * Confined to one thread.
+ */
 final class LuceneSegmentSearcher {
-    /** Is given each term with its documents. */
+    /** Receives each term with access to its postings. */
     interface TermVisitor {
-        void visit(BytesRef rest, TermsEnum term) throws IOException;
+        void visit(BytesRef suffix, TermsEnum term) throws IOException;
     }
 
-    /** The time of the search is over. */
+    /** Thrown when the search deadline has passed. */
     static final class SearchTimeout extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -41,7 +44,7 @@ final class LuceneSegmentSearcher {
     }
 
     private static final int STEPS_BETWEEN_CHECKS = 1 << 12;
-    /** Fewer documents of a term are read faster than a large gap in a set is crossed. */
+    /** Postings lists shorter than this are scanned, which is faster than skipping a large gap in the bit set. */
     private static final int SKIPPED_DOCUMENTS_MIN = 128;
 
     final LeafReader reader;
@@ -54,11 +57,11 @@ final class LuceneSegmentSearcher {
         this.deadlineNanos = deadlineNanos;
     }
 
-    void checkTime() {
-        checkTime(deadlineNanos);
+    void checkDeadline() {
+        checkDeadline(deadlineNanos);
     }
 
-    static void checkTime(long deadlineNanos) {
+    static void checkDeadline(long deadlineNanos) {
         if (System.nanoTime() - deadlineNanos > 0) {
             throw new SearchTimeout();
         }
@@ -66,11 +69,11 @@ final class LuceneSegmentSearcher {
 
     private void step() {
         if (++steps % STEPS_BETWEEN_CHECKS == 0) {
-            checkTime();
+            checkDeadline();
         }
     }
 
-    FixedBitSet none() {
+    FixedBitSet emptyBitSet() {
         return new FixedBitSet(reader.maxDoc());
     }
 
@@ -83,10 +86,10 @@ final class LuceneSegmentSearcher {
         return DocValues.getNumeric(reader, field);
     }
 
-    /** Every document has each number. The documents must be asked for in their order. */
+    /** Reads a numeric doc value, which every document must have. Call in ascending document order. */
     static long number(NumericDocValues values, int document) throws IOException {
         if (!values.advanceExact(document)) {
-            throw new CorruptIndexException("a document lacks a number", "segment");
+            throw new CorruptIndexException("a document lacks a numeric doc value", "segment");
         }
         return values.longValue();
     }
@@ -96,30 +99,30 @@ final class LuceneSegmentSearcher {
     }
 
     FixedBitSet withTerm(String field, BytesRef term, FixedBitSet within) throws IOException {
-        FixedBitSet found = none();
+        FixedBitSet matches = emptyBitSet();
         TermsEnum terms = Terms.getTerms(reader, field).iterator();
         if (terms.seekExact(term)) {
             int first = next(within, 0);
             PostingsEnum documents = terms.postings(null, PostingsEnum.NONE);
             if (first < within.length() && documents.advance(first) < within.length()) {
-                documents.intoBitSet(within.prevSetBit(within.length() - 1) + 1, found, 0);
-                found.and(within);
+                documents.intoBitSet(within.prevSetBit(within.length() - 1) + 1, matches, 0);
+                matches.and(within);
             }
         }
-        return found;
+        return matches;
     }
 
-    /** Visits the terms that start so, and gives the rest of each. */
+    /** Visits the terms with this prefix, passing each term's suffix. */
     void terms(String field, BytesRef prefix, TermVisitor visitor) throws IOException {
         TermsEnum terms = Terms.getTerms(reader, field).iterator();
         BytesRef term = terms.seekCeil(prefix) == TermsEnum.SeekStatus.END ? null : terms.term();
-        BytesRef rest = new BytesRef();
+        BytesRef suffix = new BytesRef();
         for (; term != null && StringHelper.startsWith(term, prefix); term = terms.next()) {
             step();
-            rest.bytes = term.bytes;
-            rest.offset = term.offset + prefix.length;
-            rest.length = term.length - prefix.length;
-            visitor.visit(rest, terms);
+            suffix.bytes = term.bytes;
+            suffix.offset = term.offset + prefix.length;
+            suffix.length = term.length - prefix.length;
+            visitor.visit(suffix, terms);
         }
     }
 
@@ -133,29 +136,29 @@ final class LuceneSegmentSearcher {
     }
 
     FixedBitSet withValue(String name, Predicate<String> filter, FixedBitSet within) throws IOException {
-        FixedBitSet found = none();
+        FixedBitSet matches = emptyBitSet();
         values(name, within, (value, term) -> {
-            checkTime();
+            checkDeadline();
             if (filter.test(value.utf8ToString())) {
-                documents(term, within, found::set);
+                documents(term, within, matches::set);
             }
         });
-        return found;
+        return matches;
     }
 
     FixedBitSet withAnyKey(String name, Set<String> values, FixedBitSet within) throws IOException {
-        FixedBitSet found = none();
+        FixedBitSet matches = emptyBitSet();
         TermsEnum terms = Terms.getTerms(reader, LuceneDocumentBuilder.KEYS).iterator();
         for (String value : values) {
             step();
             if (terms.seekExact(LuceneDocumentBuilder.key(name, value))) {
-                documents(terms, within, found::set);
+                documents(terms, within, matches::set);
             }
         }
-        return found;
+        return matches;
     }
 
-    /** Gives the documents of a term that are in a set, in their order. */
+    /** Visits the term's documents that are in the set, in ascending order. */
     void documents(TermsEnum term, FixedBitSet within, DocumentVisitor consumer) throws IOException {
         PostingsEnum documents = postings(term);
         while (advance(documents, within) != DocIdSetIterator.NO_MORE_DOCS) {
@@ -182,18 +185,18 @@ final class LuceneSegmentSearcher {
         return document;
     }
 
-    /** Is given a document. */
+    /** Receives a document id. */
     interface DocumentVisitor {
         void accept(int document) throws IOException;
     }
 
     FixedBitSet withPhrase(List<BytesRef> words, FixedBitSet within) throws IOException {
-        FixedBitSet found = within;
+        FixedBitSet matches = within;
         for (BytesRef word : words) {
-            found = withTerm(LuceneDocumentBuilder.WORDS, word, found);
+            matches = withTerm(LuceneDocumentBuilder.WORDS, word, matches);
         }
-        if (words.size() < 2 || found.scanIsEmpty()) {
-            return words.isEmpty() ? within.clone() : found;
+        if (words.size() < 2 || matches.scanIsEmpty()) {
+            return words.isEmpty() ? within.clone() : matches;
         }
         IndexSearcher searcher = new IndexSearcher(reader);
         searcher.setQueryCache(null);
@@ -201,16 +204,16 @@ final class LuceneSegmentSearcher {
         Scorer scorer =
                 searcher.createWeight(query, ScoreMode.COMPLETE_NO_SCORES, 1).scorer(reader.getContext());
         TwoPhaseIterator phrase = scorer.twoPhaseIterator();
-        for (int document = next(found, 0); document < found.length(); document = next(found, document + 1)) {
+        for (int document = next(matches, 0); document < matches.length(); document = next(matches, document + 1)) {
             step();
             if (phrase.approximation().advance(document) != document || !phrase.matches()) {
-                found.clear(document);
+                matches.clear(document);
             }
         }
-        return found;
+        return matches;
     }
 
-    /** Clears the documents whose number is not from {@code min} to {@code max}. It reads only the blocks that have both kinds. */
+    /** Clears the documents whose value is outside [min, max]. Reads values only in blocks that straddle a bound. */
     void keepRange(String field, long min, long max, FixedBitSet documents) throws IOException {
         DocValuesSkipper blocks = reader.getDocValuesSkipper(field);
         NumericDocValues values = numbers(field);

@@ -15,7 +15,7 @@ final class PartitionReaderCache {
     private static final int READERS_MAX = 8;
     private static final Duration IDLE_MAX = Duration.ofMinutes(1);
 
-    /** The least recently used first. */
+    /** The last use of each partition, least recently used first. */
     private final SequencedMap<LogIndexPartition, Long> usedNanos = new LinkedHashMap<>();
 
     /** See {@link LogIndexPartition#acquire}. */
@@ -29,9 +29,9 @@ final class PartitionReaderCache {
         return reader;
     }
 
-    /** Closes the readers that are idle or too many. */
+    /** Closes readers that are idle or exceed {@link #READERS_MAX}. */
     void evict() {
-        // Without the lock, because a partition that is being verified makes it wait.
+        // Close outside the lock, because closing blocks while a partition is being verified.
         takeEvicted().forEach(LogIndexPartition::closeCachedReader);
     }
 

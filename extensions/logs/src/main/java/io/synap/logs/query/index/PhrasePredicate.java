@@ -18,18 +18,18 @@ import org.apache.lucene.util.StringHelper;
  * @param openEnd whether the last one can be the start of a longer word
  */
 record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) implements SearchPredicate {
-    /** The words of a text; empty if it has none. An end that is no part of a word is never open. */
+    /** Builds a phrase from the text; empty if it has no words. An end can be open only if it is a word character. */
     static Optional<PhrasePredicate> of(String text, boolean openStart, boolean openEnd) {
         List<String> words = IndexTokenizer.of(text);
         return words.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new PhrasePredicate(
                         words,
-                        openStart && IndexTokenizer.joins(text.codePointAt(0)),
-                        openEnd && IndexTokenizer.joins(text.codePointBefore(text.length()))));
+                        openStart && IndexTokenizer.isWordPart(text.codePointAt(0)),
+                        openEnd && IndexTokenizer.isWordPart(text.codePointBefore(text.length()))));
     }
 
-    /** Excludes records whose body cannot contain this text, in any case. */
+    /** Returns a prefilter that excludes records whose body cannot contain the substring, ignoring case. */
     static SearchPredicate hint(String substring) {
         return new Hint(new All(
                 of(substring, true, true).<List<SearchPredicate>>map(List::of).orElse(List.of())));
@@ -38,24 +38,24 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
     @Override
     public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
         int last = words.size() - 1;
-        List<BytesRef> whole = IntStream.rangeClosed(0, last)
+        List<BytesRef> exactTerms = IntStream.rangeClosed(0, last)
                 .filter(i -> !startsOpen(i) && !endsOpen(i))
                 .mapToObj(i -> IndexTokenizer.term(words.get(i)))
                 .toList();
-        FixedBitSet found = segment.withPhrase(whole, within);
+        FixedBitSet matches = segment.withPhrase(exactTerms, within);
         if (openEnd && !startsOpen(last)) {
-            found = withPart(segment, last, found);
+            matches = withPartialWord(segment, last, matches);
         }
-        FixedBitSet unsure = segment.none();
+        FixedBitSet unverified = segment.emptyBitSet();
         if (openStart) {
-            // The index lacks the end of a long word.
-            unsure = segment.withKey(LuceneDocumentBuilder.LONG_WORD, "", found);
-            found = withPart(segment, 0, found);
-            found.or(unsure);
+            // Long words are truncated in the index, so their suffixes must be checked in the record.
+            unverified = segment.withKey(LuceneDocumentBuilder.LONG_WORD, "", matches);
+            matches = withPartialWord(segment, 0, matches);
+            matches.or(unverified);
         }
-        boolean isExact = (last == 0 || whole.size() == words.size())
+        boolean isExact = (last == 0 || exactTerms.size() == words.size())
                 && words.stream().allMatch(word -> word.length() < IndexTokenizer.CHARS_MAX);
-        return new Match(found, isExact ? unsure : found.clone());
+        return new Match(matches, isExact ? unverified : matches.clone());
     }
 
     private boolean startsOpen(int index) {
@@ -66,18 +66,18 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
         return openEnd && index == words.size() - 1;
     }
 
-    private FixedBitSet withPart(LuceneSegmentSearcher segment, int index, FixedBitSet within) throws IOException {
-        FixedBitSet found = segment.none();
+    private FixedBitSet withPartialWord(LuceneSegmentSearcher segment, int index, FixedBitSet within) throws IOException {
+        FixedBitSet matches = segment.emptyBitSet();
         if (within.scanIsEmpty()) {
-            return found;
+            return matches;
         }
         BytesRef part = IndexTokenizer.term(words.get(index));
         segment.terms(LuceneDocumentBuilder.WORDS, startsOpen(index) ? new BytesRef() : part, (word, term) -> {
             if (!startsOpen(index) || (endsOpen(index) ? contains(word, part) : StringHelper.endsWith(word, part))) {
-                segment.documents(term, within, found::set);
+                segment.documents(term, within, matches::set);
             }
         });
-        return found;
+        return matches;
     }
 
     private static boolean contains(BytesRef word, BytesRef part) {
@@ -98,22 +98,22 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
     boolean isIn(String text) {
         List<String> all = IndexTokenizer.of(text);
         for (int start = 0; start + words.size() <= all.size(); start++) {
-            int fitting = 0;
-            while (fitting < words.size() && fits(fitting, all.get(start + fitting))) {
-                fitting++;
+            int matchedWords = 0;
+            while (matchedWords < words.size() && matchesWord(matchedWords, all.get(start + matchedWords))) {
+                matchedWords++;
             }
-            if (fitting == words.size()) {
+            if (matchedWords == words.size()) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean fits(int index, String word) {
-        String wanted = words.get(index);
+    private boolean matchesWord(int index, String word) {
+        String phraseWord = words.get(index);
         if (startsOpen(index)) {
-            return endsOpen(index) ? word.contains(wanted) : word.endsWith(wanted);
+            return endsOpen(index) ? word.contains(phraseWord) : word.endsWith(phraseWord);
         }
-        return endsOpen(index) ? word.startsWith(wanted) : word.equals(wanted);
+        return endsOpen(index) ? word.startsWith(phraseWord) : word.equals(phraseWord);
     }
 }

@@ -8,21 +8,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which events of a project's room are in which partition. The events after the last slice are the <em>tail</em>. The other ones
- * that no slice has are <em>gaps</em>; they exist while earlier days are backfilled. Immutable.
+ * Maps the offsets of a project's room to index partitions. A <em>slice</em> is the range that one partition has
+ * indexed. Events after the last slice are the <em>tail</em>. Other unindexed ranges are <em>gaps</em>, which exist
+ * while earlier days are backfilled. Immutable.
  *
- * @param slices sorted by offset, without overlap; at most one for each partition
- * @param surveyed the record times of parts of the gaps, sorted by offset
+ * @param slices sorted by offset and non-overlapping; at most one per partition
+ * @param surveyed the known record time ranges within the gaps, sorted by offset
  */
 record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> surveyed) {
     static final ProjectCoverage NONE = new ProjectCoverage(new RoomState(-1, 0, 0), List.of(), List.of());
 
     /**
-     * The room when it was last compared with the index.
+     * The room's state when it was last compared with the index.
      *
-     * @param epoch tells this room from an earlier one of the same name. The time of its creation cannot: it moves with the wall clock
-     * @param first the offset of its oldest event
-     * @param holes how many events were removed between its first and its last one
+     * @param epoch distinguishes this room from an earlier one with the same name; the creation time cannot,
+     *     because it moves with the wall clock
+     * @param first the offset of the oldest event
+     * @param holes the number of events removed between the first and the last
      */
     record RoomState(long epoch, long first, long holes) {
         static RoomState of(RoomInfo room) {
@@ -31,7 +33,10 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
                     room.epoch(), first, EpochSequenceNumbers.count(first, room.nextOffset()) - room.length());
         }
 
-        /** False if a crash or a restore can have restored purged events. Expired ones that return are a gap. */
+        /**
+         * Returns false if the room was recreated, or if a crash or restore may have brought back purged events.
+         * Expired events that reappear are just a gap.
+         */
         boolean canBecome(RoomState later) {
             return epoch == later.epoch
                     && (holes == 0 || later.first > first || (later.first == first && later.holes >= holes));
@@ -73,7 +78,7 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
                 surveyed.stream().map(SurveyedDay::range).toList());
     }
 
-    /** Whether a gap can have records from one time to before another. */
+    /** Whether a gap may contain records in [fromNanos, toNanos). */
     boolean hasGapAt(RoomInfo other, long fromNanos, long toNanos) {
         return gaps(RoomState.of(other).first).stream()
                 .anyMatch(gap -> !unsurveyed(gap).isEmpty()
@@ -82,7 +87,7 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
                                         day.range.overlapsOffsets(gap) && day.range.overlapsTimes(fromNanos, toNanos)));
     }
 
-    /** The first offset from this one on that is in no slice without records from one time to before another. */
+    /** Advances the offset past slices that have no records in [fromNanos, toNanos). */
     long skip(long offset, long fromNanos, long toNanos) {
         long next = offset;
         for (Slice each : slices) {
@@ -95,16 +100,16 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
     }
 
     /** The number of events in the tail. At least 1 until the index has passed the offsets that a crash has skipped. */
-    long tail(RoomInfo other) {
+    long tailEventCount(RoomInfo other) {
         return count(Math.max(next(), RoomState.of(other).first), other.nextOffset(), other);
     }
 
     /** The number of events in the gaps and the tail. */
-    long behind(RoomInfo other) {
+    long unindexedEventCount(RoomInfo other) {
         long inGaps = gaps(RoomState.of(other).first).stream()
                 .mapToLong(gap -> count(gap.first(), gap.next(), other))
                 .sum();
-        return Math.min(tail(other) + inGaps, other.length());
+        return Math.min(tailEventCount(other) + inGaps, other.length());
     }
 
     private static long count(long from, long to, RoomInfo other) {
@@ -117,8 +122,8 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
     }
 
     /** Whether the index has exactly the events that the room had. */
-    boolean has(RoomInfo other) {
-        return behind(other) == 0 && !hasRemoved(other);
+    boolean isCaughtUpWith(RoomInfo other) {
+        return unindexedEventCount(other) == 0 && !hasRemoved(other);
     }
 
     ProjectCoverage with(RoomState other) {

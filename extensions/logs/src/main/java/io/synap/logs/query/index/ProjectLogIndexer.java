@@ -42,12 +42,12 @@ final class ProjectLogIndexer {
     static final long URGENT = Long.MAX_VALUE;
 
     static final int READ_EVENTS = 16;
-    /** Then other projects have their turn. */
-    static final Duration TURN = Duration.ofMillis(100);
+    /** The time slice after which other projects get the indexer thread. */
+    static final Duration TIME_SLICE = Duration.ofMillis(100);
 
     private static final Duration RETRY_PAUSE = Duration.ofMinutes(1);
 
-    /** So many events of the day before are indexed in their order, so that midnight leaves no gap. */
+    /** A tail of up to this many events that crosses midnight is indexed in order, so that it leaves no gap. */
     private static final int LATE_EVENTS_MAX = 64;
 
     private final LogProjectStore store;
@@ -56,12 +56,12 @@ final class ProjectLogIndexer {
     private final LogIndexCatalog catalog;
     private final PurgedEventScan purges;
 
-    /** The room as it was when the index last had its tail. */
-    private @Nullable RoomInfo done;
+    /** The room's state when the tail was last fully indexed. */
+    private @Nullable RoomInfo caughtUpRoom;
     /** The day that is backfilled next; {@link #URGENT} if the gaps are not surveyed; empty without gaps. */
     private Optional<Long> backfillDay = Optional.empty();
 
-    private long turnNanos;
+    private long timeSliceStartNanos;
     private long retryNanos = System.nanoTime();
 
     ProjectLogIndexer(LogProjectStore store, String project, LogIndexCatalog catalog) {
@@ -73,36 +73,36 @@ final class ProjectLogIndexer {
     }
 
     boolean hasWork(RoomInfo room) {
-        return !room.equals(done) || (mayReadHistory() && (purges.hasWork() || backfillDay.isPresent()));
+        return !room.equals(caughtUpRoom) || (mayReadHistory() && (purges.hasWork() || backfillDay.isPresent()));
     }
 
-    /** Backfills go by their day, so that all projects share one writer. */
+    /** Backfills are prioritized by day, so that all projects share one writer. */
     long priority(RoomInfo room) {
-        return !room.equals(done) || purges.hasWork() ? URGENT : backfillDay.orElse(Long.MIN_VALUE);
+        return !room.equals(caughtUpRoom) || purges.hasWork() ? URGENT : backfillDay.orElse(Long.MIN_VALUE);
     }
 
     /**
-     * Deletes what the room has lost, and adds some events.
+     * Deletes the documents of removed events, and indexes for one time slice.
      *
-     * @param adds false while the disk is nearly full
-     * @param backfills false while a later day of another project can be waiting
-     * @return the room as it was before
+     * @param hasDiskSpace false while the disk is nearly full
+     * @param backfills false while another project may have a later day to backfill
+     * @return the room's state at the start of the step
      */
-    RoomInfo step(boolean adds, boolean backfills) throws IOException {
+    RoomInfo step(boolean hasDiskSpace, boolean backfills) throws IOException {
         RoomInfo room = rooms.records().info();
         RoomState state = RoomState.of(room);
-        dropExpired(state, adds);
+        dropExpired(state, hasDiskSpace);
         truncateToCommonPrefix(state);
         readHistory(() -> purges.step(state));
-        turnNanos = System.nanoTime();
-        if (adds && coverage().tail(room) > 0) {
+        timeSliceStartNanos = System.nanoTime();
+        if (hasDiskSpace && coverage().tailEventCount(room) > 0) {
             addTail(room, state.first());
         }
-        done = coverage().tail(room) == 0 ? room : null;
+        caughtUpRoom = coverage().tailEventCount(room) == 0 ? room : null;
         readHistory(() -> {
             survey(state.first());
             Optional<SurveyedDay> day = nextBackfill(state.first());
-            if (adds && backfills && day.isPresent() && hasTime()) {
+            if (hasDiskSpace && backfills && day.isPresent() && hasTime()) {
                 add(day.get().range().first(), day.get().range().next());
             }
         });
@@ -159,11 +159,11 @@ final class ProjectLogIndexer {
     }
 
     private boolean hasTime() {
-        return System.nanoTime() - turnNanos < TURN.toNanos();
+        return System.nanoTime() - timeSliceStartNanos < TIME_SLICE.toNanos();
     }
 
     /** A partition without a writer keeps the documents of expired events until its whole slice has expired. */
-    private void dropExpired(RoomState room, boolean erases) throws IOException {
+    private void dropExpired(RoomState room, boolean deletesDocuments) throws IOException {
         if (!coverage().room().canBecome(room)) {
             boolean hadSlices = !coverage().slices().isEmpty();
             catalog.remove(project);
@@ -176,7 +176,7 @@ final class ProjectLogIndexer {
         for (Slice each : coverage().slices()) {
             BatchRange range = each.range();
             if (range.next() <= first) {
-                catalog.remove(project, each.partition(), erases);
+                catalog.remove(project, each.partition(), deletesDocuments);
             } else if (range.first() < first && (first > room.first() || catalog.hasWriter(each.partition()))) {
                 catalog.writer(each.partition()).delete(project, 0, first);
                 catalog.put(project, each.with(each.checkpoint().withOffsets(first, range.next())));
@@ -190,8 +190,8 @@ final class ProjectLogIndexer {
         while (!coverage().slices().isEmpty()) {
             Slice last = coverage().slices().getLast();
             LogIndexCheckpoint common = last.checkpoint();
-            while (!common.marks().isEmpty() && !has(common.marks().getLast())) {
-                common = common.back();
+            while (!common.marks().isEmpty() && !roomMatches(common.marks().getLast())) {
+                common = common.rollBackOneMark();
             }
             if (!common.marks().isEmpty()) {
                 if (common.next() < last.range().next()) {
@@ -206,7 +206,7 @@ final class ProjectLogIndexer {
         if (coverage().next() < before) {
             catalog.put(project, coverage().withSurveyed(List.of()));
             purges.cancel();
-            // Before another partition can commit other events with these offsets.
+            // Commit before another partition can commit different events at these offsets.
             catalog.commit();
         }
         if (coverage().slices().isEmpty()) {
@@ -214,7 +214,7 @@ final class ProjectLogIndexer {
         }
     }
 
-    private boolean has(LogIndexCheckpoint.Mark mark) {
+    private boolean roomMatches(LogIndexCheckpoint.Mark mark) {
         List<RoomEvent<byte[]>> events = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> read(From.offset(mark.offset()), 1))
                 .orElse(List.of());
@@ -250,7 +250,7 @@ final class ProjectLogIndexer {
         return Math.max(0, Math.min(StreamIds.millis(streamId), store.nowMillis())) / DAY_MILLIS;
     }
 
-    /** Indexes events from one offset to before another, until the turn is over. */
+    /** Indexes the events in [from, to) until the time slice ends. */
     private void add(long from, long to) throws IOException {
         long next = from;
         do {
@@ -278,7 +278,7 @@ final class ProjectLogIndexer {
         store.counters().indexed.add(records.size());
     }
 
-    /** Adds offsets without events to a slice beside them. */
+    /** Extends an adjacent slice over a range of offsets that has no events. */
     private void cover(long from, long to) {
         for (Slice each : coverage().slices()) {
             BatchRange range = each.range();
@@ -356,12 +356,12 @@ final class ProjectLogIndexer {
 
     private List<Found> recordsOf(RoomEvent<byte[]> event) {
         if (event.type().isEmpty()) {
-            // The mark with which the room starts, before its removal.
+            // Skip the room's initial marker event, which is visible until it is removed.
             return List.of();
         }
         try {
             List<Found> records = LogRecordQuery.recordsOf(project, event);
-            if (records.size() > LuceneDocumentBuilder.PLACES) {
+            if (records.size() > LuceneDocumentBuilder.POSITIONS_PER_EVENT) {
                 throw new IllegalArgumentException("it has too many records");
             }
             return records;
@@ -379,7 +379,7 @@ final class ProjectLogIndexer {
         return readPage(rooms, from, to);
     }
 
-    /** The first events from one offset to before another; none if there are none. */
+    /** Reads the first page of events in [from, to). */
     static List<RoomEvent<byte[]>> readPage(LogProjectRooms rooms, long from, long to) {
         return rooms.records().read(ReadOptions.from(From.offset(from)).limit(READ_EVENTS)).events().stream()
                 .filter(event -> event.offset() < to)

@@ -12,29 +12,29 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Deletes the documents of events that a purge has removed from the middle of a room. The room tells only how many those are. So the
- * scan reads the events of one slice after the other, the newest first, until it has found so many. Confined to the thread of
- * {@link LogIndexer}.
+ * Deletes the documents of events that were purged from the middle of a room. The room reports only how many there are,
+ * so the scan reads slice by slice, newest first, until it has found that many. Confined to the {@link LogIndexer}
+ * thread.
  */
 final class PurgedEventScan {
     private static final Duration FULL_SCAN_PAUSE_MIN = Duration.ofMinutes(5);
-    /** The pause is at least so many times as long as the last scan took. */
+    /** The interval between full scans is at least this multiple of the last scan's duration. */
     private static final int PAUSE_FACTOR = 100;
 
     private final LogProjectRooms rooms;
     private final LogIndexCatalog catalog;
 
-    /** As they were at the start of the scan; empty if none runs. */
+    /** The slices left to scan, as of the start of the scan; empty if no scan is running. */
     private final Deque<Slice> pending = new ArrayDeque<>();
 
     private long holes;
-    /** The removed events that are not found yet. */
-    private long wanted;
-    // In the first pending slice.
-    private long next;
-    private long present;
+    /** The number of purged events not yet found. */
+    private long remainingPurgedEvents;
+    // The next offset to scan in the first pending slice.
+    private long nextOffset;
+    private long survivingEvents;
 
-    /** The retention can pass as many holes as a purge makes at the same time. */
+    /** Set when the hole count is unreliable: retention can drop as many holes as a concurrent purge creates. */
     private boolean needsFullScan;
 
     private long endedNanos = System.nanoTime();
@@ -58,31 +58,31 @@ final class PurgedEventScan {
         pending.clear();
     }
 
-    /** Scans for one turn, if the room can have lost events. */
+    /** Scans for one time slice if events may have been purged. */
     void step(RoomState room) throws IOException {
-        RoomState known = coverage().room();
-        needsFullScan |= room.first() > known.first() && known.holes() > 0;
-        setRoom(room, Math.min(known.holes(), room.holes()));
+        RoomState indexedRoom = coverage().room();
+        needsFullScan |= room.first() > indexedRoom.first() && indexedRoom.holes() > 0;
+        setRoom(room, Math.min(indexedRoom.holes(), room.holes()));
         if (pending.isEmpty()) {
-            if (room.holes() <= known.holes() && !isFullScanDue()) {
+            if (room.holes() <= indexedRoom.holes() && !isFullScanDue()) {
                 return;
             }
-            wanted = needsFullScan ? Long.MAX_VALUE : room.holes() - known.holes();
+            remainingPurgedEvents = needsFullScan ? Long.MAX_VALUE : room.holes() - indexedRoom.holes();
             needsFullScan = false;
             holes = room.holes();
-            next = 0;
-            present = 0;
+            nextOffset = 0;
+            survivingEvents = 0;
             spentNanos = 0;
             pending.addAll(coverage().slices().reversed());
         }
         long start = System.nanoTime();
-        while (!pending.isEmpty() && System.nanoTime() - start < ProjectLogIndexer.TURN.toNanos()) {
+        while (!pending.isEmpty() && System.nanoTime() - start < ProjectLogIndexer.TIME_SLICE.toNanos()) {
             scanPage(pending.element(), room.first());
         }
         endedNanos = System.nanoTime();
         spentNanos += endedNanos - start;
         if (pending.isEmpty()) {
-            // The deletions must be stored before the count that says so. The newest slice stores that count.
+            // Commit the deletions before the hole count that covers them. The newest slice stores that count.
             catalog.commit();
             setRoom(room, Math.min(holes, room.holes()));
             if (!coverage().slices().isEmpty()) {
@@ -93,37 +93,37 @@ final class PurgedEventScan {
 
     private void scanPage(Slice slice, long first) throws IOException {
         long end = slice.range().next();
-        next = Math.max(next, Math.max(first, slice.range().first()));
+        nextOffset = Math.max(nextOffset, Math.max(first, slice.range().first()));
         Optional<Slice> current = coverage().in(slice.partition());
-        if (current.isPresent() && next < end) {
-            List<RoomEvent<byte[]>> events = ProjectLogIndexer.readPage(rooms, next, end);
+        if (current.isPresent() && nextOffset < end) {
+            List<RoomEvent<byte[]>> events = ProjectLogIndexer.readPage(rooms, nextOffset, end);
             for (RoomEvent<byte[]> event : events) {
                 deleteUpTo(slice, event.offset());
-                next++;
-                present++;
+                nextOffset++;
+                survivingEvents++;
             }
             if (events.isEmpty()) {
                 deleteUpTo(slice, end);
             }
             return;
         }
-        long found = Math.max(0, slice.checkpoint().events() - present);
+        long purgedEvents = Math.max(0, slice.checkpoint().events() - survivingEvents);
         current.map(each ->
-                        each.with(each.checkpoint().withEvents(each.checkpoint().events() - found)))
+                        each.with(each.checkpoint().withEvents(each.checkpoint().events() - purgedEvents)))
                 .ifPresent(each -> catalog.put(rooms.project(), each));
-        wanted -= found;
-        next = 0;
-        present = 0;
+        remainingPurgedEvents -= purgedEvents;
+        nextOffset = 0;
+        survivingEvents = 0;
         pending.remove();
-        if (wanted <= 0) {
+        if (remainingPurgedEvents <= 0) {
             pending.clear();
         }
     }
 
     private void deleteUpTo(Slice slice, long offset) throws IOException {
-        if (offset > next) {
-            catalog.writer(slice.partition()).delete(rooms.project(), next, offset);
-            next = offset;
+        if (offset > nextOffset) {
+            catalog.writer(slice.partition()).delete(rooms.project(), nextOffset, offset);
+            nextOffset = offset;
         }
     }
 

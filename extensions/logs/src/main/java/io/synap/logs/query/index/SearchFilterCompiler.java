@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  */
 final class SearchFilterCompiler {
     private static final String PATTERN = "pattern_id";
-    /** All patterns can be read for each. */
+    /** The most pattern ids per search, because resolving each id can scan all patterns. */
     private static final int PATTERN_IDS_MAX = 32;
 
     private final StoredPatternReader patterns;

@@ -3,9 +3,9 @@ package io.synap.logs.query.index;
 import java.util.Comparator;
 
 /**
- * A record's position in time order. It stays valid when the index is rebuilt. Immutable.
+ * A record's sort key in time order, which stays valid across index rebuilds. Immutable.
  *
- * @param position in the room; it orders the records of the same time
+ * @param position the record's position in the room, which breaks timestamp ties
  */
 public record SearchHit(long timeNanos, long position) {
     static final Comparator<SearchHit> ASCENDING =

@@ -12,14 +12,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records that a search has found from their room. The search names the next ones in advance, so an event is read once for
- * all of them, also if the times of many events overlap. Confined to one thread.
+ * Fetches the records of search hits from their room. The search announces upcoming hits, so each event is read once
+ * for all of them, even if the time ranges of many events overlap. Confined to one thread.
  */
 final class SearchHitFetcher {
     private static final int PREFETCH_RECORDS_MIN = 128;
     private static final int PREFETCH_RECORDS_MAX = 8192;
 
-    /** Of the JSON of the records that are decoded in advance. Their objects take several times as much. */
+    /** The limit on the JSON size of prefetched records. The decoded objects take several times as much heap. */
     private static final int PREFETCHED_BYTES_MAX = 2 << 20;
 
     private record PrefetchedRecord(Found record, int bytes) {}
@@ -43,23 +43,23 @@ final class SearchHitFetcher {
         return Math.clamp(Math.min(3 * decodedRecords, fitting), PREFETCH_RECORDS_MIN, PREFETCH_RECORDS_MAX);
     }
 
-    /** Names the places that {@link #get} is asked for next, in place of those named before. */
+    /** Sets the positions that {@link #get} will be called with next, replacing earlier ones. */
     void expect(List<Long> positions) {
         expected.clear();
         prefetched.clear();
         prefetchedBytes = 0;
         for (long position : positions) {
-            expected.computeIfAbsent(position / LuceneDocumentBuilder.PLACES, _ -> new BitSet())
-                    .set((int) (position % LuceneDocumentBuilder.PLACES));
+            expected.computeIfAbsent(position / LuceneDocumentBuilder.POSITIONS_PER_EVENT, _ -> new BitSet())
+                    .set((int) (position % LuceneDocumentBuilder.POSITIONS_PER_EVENT));
         }
     }
 
-    /** Null if it was removed meanwhile. */
+    /** Returns the record, or null if it has since been removed. */
     @Nullable
     Found get(long position) {
-        long offset = position / LuceneDocumentBuilder.PLACES;
+        long offset = position / LuceneDocumentBuilder.POSITIONS_PER_EVENT;
         BitSet indexes = expected.get(offset);
-        int index = (int) (position % LuceneDocumentBuilder.PLACES);
+        int index = (int) (position % LuceneDocumentBuilder.POSITIONS_PER_EVENT);
         if (indexes != null && indexes.get(index)) {
             BitSet toDecode = new BitSet();
             toDecode.set(index);
@@ -69,18 +69,18 @@ final class SearchHitFetcher {
             indexes.andNot(toDecode);
             decode(offset, toDecode);
         }
-        PrefetchedRecord found = prefetched.remove(position);
-        if (found == null) {
+        PrefetchedRecord cached = prefetched.remove(position);
+        if (cached == null) {
             return null;
         }
-        prefetchedBytes -= found.bytes();
-        return found.record();
+        prefetchedBytes -= cached.bytes();
+        return cached.record();
     }
 
     private void decode(long offset, BitSet indexes) {
         try {
             LogRecordQuery.recordsOf(rooms.project(), rooms.records().get(offset), indexes, (record, bytes) -> {
-                prefetched.put(offset * LuceneDocumentBuilder.PLACES + record.index(), new PrefetchedRecord(record, bytes));
+                prefetched.put(offset * LuceneDocumentBuilder.POSITIONS_PER_EVENT + record.index(), new PrefetchedRecord(record, bytes));
                 prefetchedBytes += bytes;
                 decodedBytes += bytes;
                 decodedRecords++;

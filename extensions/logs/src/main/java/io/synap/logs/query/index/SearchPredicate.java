@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /** A predicate that a record must match. The index decides for most records, and {@link #test} for the others. */
 interface SearchPredicate {
     /**
-     * Documents of a segment.
+     * The result for one segment.
      *
-     * @param candidates all that can pass
-     * @param unverified those of them whose records must be read
+     * @param candidates all documents that may match
+     * @param unverified the candidates whose records must be read to decide
      */
     record Match(FixedBitSet candidates, FixedBitSet unverified) {
         FixedBitSet verified() {
@@ -27,19 +27,19 @@ interface SearchPredicate {
         }
     }
 
-    /** Does not change {@code within}, and returns sets of its own. */
+    /** Evaluates the predicate on the index. Leaves {@code within} unchanged and returns fresh bit sets. */
     Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException;
 
     boolean test(Found record);
 
-    /** All of some conditions. */
+    /** A conjunction (AND). */
     record All(List<SearchPredicate> parts) implements SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             FixedBitSet candidates = within.clone();
-            FixedBitSet unverified = segment.none();
+            FixedBitSet unverified = segment.emptyBitSet();
             for (int i = 0; i < parts.size() && !candidates.scanIsEmpty(); i++) {
-                segment.checkTime();
+                segment.checkDeadline();
                 Match part = parts.get(i).match(segment, candidates);
                 candidates = part.candidates();
                 unverified.or(part.unverified());
@@ -54,7 +54,7 @@ interface SearchPredicate {
         }
     }
 
-    /** The opposite of a condition. */
+    /** A negation (NOT). */
     record Not(SearchPredicate part) implements SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
@@ -74,7 +74,7 @@ interface SearchPredicate {
         return new Not(new All(parts.stream().<SearchPredicate>map(Not::new).toList()));
     }
 
-    /** A condition about which the index knows nothing. */
+    /** A condition that the index cannot evaluate, so every record is read. */
     record Unindexed(Predicate<Found> filter) implements SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) {
@@ -87,11 +87,11 @@ interface SearchPredicate {
         }
     }
 
-    /** Excludes the records that the index knows to fail a condition, and lets all others pass. */
+    /** A prefilter: excludes records that the index proves do not match, and accepts all others unverified. */
     record Hint(SearchPredicate part) implements SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
-            return new Match(part.match(segment, within).candidates(), segment.none());
+            return new Match(part.match(segment, within).candidates(), segment.emptyBitSet());
         }
 
         @Override
@@ -109,7 +109,7 @@ interface SearchPredicate {
                             LuceneDocumentBuilder.STREAM,
                             stream -> filter.test(LuceneDocumentBuilder.labelsOf(stream)),
                             within),
-                    segment.none());
+                    segment.emptyBitSet());
         }
 
         @Override
@@ -135,25 +135,25 @@ interface SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             boolean matchesMissingValue = filter.test("");
-            FixedBitSet found = acceptedValues == null
+            FixedBitSet matches = acceptedValues == null
                     ? segment.withValue(field, matchesMissingValue ? filter.negate() : filter, within)
                     : segment.withAnyKey(field, acceptedValues, within);
             if (matchesMissingValue) {
-                found.xor(within);
+                matches.xor(within);
             }
             FixedBitSet unverified = unindexed(segment, field, within);
-            found.or(unverified);
-            return new Match(found, unverified);
+            matches.or(unverified);
+            return new Match(matches, unverified);
         }
 
         /** The documents that can have a value which is not indexed. */
         static FixedBitSet unindexed(LuceneSegmentSearcher segment, String field, FixedBitSet within)
                 throws IOException {
-            FixedBitSet found = segment.withKey(field, "", within);
+            FixedBitSet matches = segment.withKey(field, "", within);
             if (field.startsWith(ListQuerySchema.ATTRIBUTES)) {
-                found.or(segment.withKey(LuceneDocumentBuilder.MORE_ATTRIBUTES, "", within));
+                matches.or(segment.withKey(LuceneDocumentBuilder.MORE_ATTRIBUTES, "", within));
             }
-            return found;
+            return matches;
         }
 
         @Override

@@ -26,7 +26,7 @@ final class SearchQueryParser {
     private static final int TERMS_MAX = 64;
     private static final int DEPTH_MAX = 16;
 
-    /** A colon in a time, a URL, an IPv6 address or after the name of a class starts no value. */
+    /** Matches a {@code field:} prefix, but not a colon in a time, URL or IPv6 address, or after a class name. */
     private static final Pattern FIELD = Pattern.compile(
             "(?![0-9a-f]{1,4}:[0-9a-f]{0,4}:)([a-z_]+|attributes\\.[^\\s:()\"]+):(>=|<=|>|<)?(?!//)(?=[^\\s\\\\:)])");
 
@@ -35,7 +35,7 @@ final class SearchQueryParser {
 
     private static final Map<String, String> COMPARISONS = Map.of(">=", "gte", "<=", "lte", ">", "gt", "<", "lt");
 
-    /** A text with the stars at its ends. */
+    /** A search term with its leading and trailing wildcards. */
     private record Term(String text, boolean hasLeadingWildcard, boolean hasTrailingWildcard) {}
 
     private final String text;
@@ -59,7 +59,7 @@ final class SearchQueryParser {
         SearchQueryParser parser = new SearchQueryParser(text, filters);
         SearchPredicate predicate = parser.parseOr(0);
         if (parser.position < text.length()) {
-            throw parser.error(parser.position, "this parenthesis closes nothing");
+            throw parser.error(parser.position, "unmatched closing parenthesis");
         }
         return predicate;
     }
@@ -129,7 +129,7 @@ final class SearchQueryParser {
         if (!LogRecordQuery.FIELDS.has(name)) {
             throw error(
                     start,
-                    "'" + name + "' is no field; write attributes." + name
+                    "'" + name + "' is not a field; write attributes." + name
                             + " for an attribute, or put the text in quotes");
         }
         if (comparison == null && (name.equals("body") || name.equals("message"))) {
@@ -186,7 +186,7 @@ final class SearchQueryParser {
         String word = text.substring(start, position);
         int star = word.indexOf('*');
         if (star >= 0 && star < word.length() - 1) {
-            throw error(start + star, "a star can only be at the start or the end of a word");
+            throw error(start + star, "a wildcard (*) can only be at the start or the end of a word");
         }
         return new Term(star < 0 ? word : word.substring(0, star), hasLeadingWildcard, star >= 0);
     }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 /** A project's documents in one partition, during one search. It holds the reader only while it is read. Confined to one thread. */
 final class SliceSearcher implements AutoCloseable {
     /**
-     * What all slices of a search have in common.
+     * The parameters shared by all slices of a search.
      *
-     * @param firstOffset of the room
+     * @param firstOffset the room's oldest retained offset
      * @param hiddenSources the soft-deleted files
      */
     record Filter(LogSearchCriteria criteria, long firstOffset, Set<String> hiddenSources, long deadlineNanos) {}
 
-    /** A segment with the documents that can pass, which are found when they are first needed. */
+    /** A segment with its candidate documents, which are computed lazily. */
     final class SegmentCandidates {
         final LuceneSegmentSearcher segment;
         private SearchPredicate.@Nullable Match match;
@@ -33,7 +33,7 @@ final class SliceSearcher implements AutoCloseable {
         }
 
         SearchPredicate.Match match() throws IOException {
-            segment.checkTime();
+            segment.checkDeadline();
             if (match == null) {
                 match = filter.criteria.searchPredicate.match(segment, documentsInScope(segment));
             }
@@ -56,7 +56,7 @@ final class SliceSearcher implements AutoCloseable {
     /** The segments that can have records of the search, the newest first. They are valid until {@link #close}. */
     List<SegmentCandidates> open() throws IOException {
         close();
-        LuceneSegmentSearcher.checkTime(filter.deadlineNanos);
+        LuceneSegmentSearcher.checkDeadline(filter.deadlineNanos);
         isInUse = true;
         reader = readers.acquire(slice.partition());
         List<SegmentCandidates> parts = new ArrayList<>();
@@ -85,7 +85,7 @@ final class SliceSearcher implements AutoCloseable {
     /** The documents of the slice in the range of time. */
     private FixedBitSet documentsInScope(LuceneSegmentSearcher segment) throws IOException {
         LogSearchCriteria criteria = filter.criteria;
-        FixedBitSet documents = segment.none();
+        FixedBitSet documents = segment.emptyBitSet();
         documents.set(0, documents.length());
         Bits live = segment.reader.getLiveDocs();
         if (live != null) {
@@ -94,9 +94,9 @@ final class SliceSearcher implements AutoCloseable {
         documents = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, documents);
         segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, documents);
         segment.keepRange(
-                LuceneDocumentBuilder.PLACE,
-                Math.max(filter.firstOffset, slice.range().first()) * LuceneDocumentBuilder.PLACES,
-                slice.range().next() * LuceneDocumentBuilder.PLACES - 1,
+                LuceneDocumentBuilder.POSITION,
+                Math.max(filter.firstOffset, slice.range().first()) * LuceneDocumentBuilder.POSITIONS_PER_EVENT,
+                slice.range().next() * LuceneDocumentBuilder.POSITIONS_PER_EVENT - 1,
                 documents);
         documents.andNot(segment.withAnyKey("source", filter.hiddenSources, documents));
         return documents;

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folder for the index of a server without persistence. The server holds a lock in it, so the next server can tell which
- * folders were left by one that was killed. Confined to one thread.
+ * The index directory of a server without persistence. The server holds a lock file in it, so a later server can
+ * recognize directories abandoned by a killed process. Confined to one thread.
  */
 final class TemporaryIndexDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(TemporaryIndexDirectory.class);
@@ -33,7 +33,7 @@ final class TemporaryIndexDirectory implements Closeable {
         }
     }
 
-    /** Creates a folder, and removes those of the same user that no server has. */
+    /** Creates a directory, and removes abandoned ones owned by the same user. */
     static TemporaryIndexDirectory createIn(Path parent) throws IOException {
         TemporaryIndexDirectory created = new TemporaryIndexDirectory(Files.createTempDirectory(parent, PREFIX));
         try (DirectoryStream<Path> siblings = Files.newDirectoryStream(parent, PREFIX + "*")) {
@@ -46,14 +46,14 @@ final class TemporaryIndexDirectory implements Closeable {
 
     private void removeIfAbandoned(Path other) {
         try {
-            // A server that has an index has taken its lock before.
+            // Require an existing index, because a live server takes its lock before creating one.
             if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
                     && Files.getOwner(other, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(folder))
                     && Files.exists(indexOf(other))) {
                 new TemporaryIndexDirectory(other).close();
             }
         } catch (IOException e) {
-            LOG.debug("the folder {} stays: {}", other, e.toString());
+            LOG.debug("the folder {} was not removed: {}", other, e.toString());
         }
     }
 

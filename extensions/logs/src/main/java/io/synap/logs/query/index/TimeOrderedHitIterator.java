@@ -13,9 +13,9 @@ import org.apache.lucene.util.FixedBitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over a search's candidate documents in time order. The index knows the earliest and the latest time of each
- * block of documents, so a block is examined only when the order reaches it. Likewise a slice is
- * open only from its first time to its last one. Confined to one thread.
+ * Iterates over a search's candidate documents in time order, with a lazy k-way merge. The index stores each block's
+ * minimum and maximum time, so a block is sorted only when the merge reaches it. Likewise, a slice is open only while
+ * the merge is within its time range. Confined to one thread.
  */
 final class TimeOrderedHitIterator {
     private static final int BLOCK_DOCUMENTS = 4096;
@@ -23,7 +23,7 @@ final class TimeOrderedHitIterator {
     /** @param isUnverified whether the record must be tested */
     record Next(SearchHit hit, boolean isUnverified) {}
 
-    /** A slice that the order has reached. */
+    /** A slice that the merge has reached. */
     private static final class OpenSlice {
         final SliceSearcher searcher;
         int blocksLeft;
@@ -39,10 +39,10 @@ final class TimeOrderedHitIterator {
         final SliceSearcher.SegmentCandidates part;
         private final int start;
         private final int end;
-        /** Until the block is examined, a hit that is before all its documents. */
+        /** The block's next hit. Until the block is sorted, a bound that precedes all its documents. */
         SearchHit hit;
 
-        /** The documents in the order, counted from the start. */
+        /** The candidate documents in iteration order, relative to {@code start}; null until sorted. */
         private short @Nullable [] sorted;
 
         private int next;
@@ -65,7 +65,7 @@ final class TimeOrderedHitIterator {
     private final boolean newestFirst;
     private final Comparator<SearchHit> order;
     private final @Nullable SearchHit after;
-    /** Those that are not open yet. */
+    /** The slices that are not open yet. */
     private final Queue<SliceSearcher> slices;
 
     private final Queue<Block> blocks;
@@ -120,8 +120,8 @@ final class TimeOrderedHitIterator {
     }
 
     /**
-     * The next documents; none at the end. Only for the first one does it examine blocks, so a search that wants no more has not
-     * waited for the others.
+     * Returns the next hits; empty at the end. Blocks are sorted only to produce the first hit, so a search that stops
+     * early does no extra work.
      */
     List<Next> next(int countMax) throws IOException {
         List<Next> hits = new ArrayList<>();
@@ -150,7 +150,7 @@ final class TimeOrderedHitIterator {
     private void sort(Block block) throws IOException {
         FixedBitSet possible = block.part.match().candidates();
         NumericDocValues times = block.part.segment.numbers(LuceneDocumentBuilder.TIME);
-        NumericDocValues positions = block.part.segment.numbers(LuceneDocumentBuilder.PLACE);
+        NumericDocValues positions = block.part.segment.numbers(LuceneDocumentBuilder.POSITION);
         List<Candidate> candidates = new ArrayList<>();
         for (int document = LuceneSegmentSearcher.next(possible, block.start);
                 document < block.end;
@@ -175,7 +175,7 @@ final class TimeOrderedHitIterator {
                     LuceneSegmentSearcher.number(
                             block.part.segment.numbers(LuceneDocumentBuilder.TIME), block.document()),
                     LuceneSegmentSearcher.number(
-                            block.part.segment.numbers(LuceneDocumentBuilder.PLACE), block.document()));
+                            block.part.segment.numbers(LuceneDocumentBuilder.POSITION), block.document()));
             blocks.add(block);
         } else if (--block.slice.blocksLeft == 0) {
             block.slice.searcher.close();

@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Go's string literals. Stateless. */
+/** Parses and formats Go string literals. Stateless. */
 final class GoStringLiterals {
     private static final String ESCAPE_LETTERS = "abfnrtv\\\"";
     private static final String ESCAPED_CHARS = "\007\b\f\n\r\t\013\\\"";
@@ -24,17 +24,13 @@ final class GoStringLiterals {
         return next < text.length() ? next + 1 : -1;
     }
 
-    /**
-     * The value of a string with its quotes.
-     *
-     * @throws IllegalArgumentException for an unknown escape
-     */
+    /** Decodes a quoted literal. @throws IllegalArgumentException for an unknown escape */
     static String unquote(String quoted) {
         String text = quoted.substring(1, quoted.length() - 1);
         if (quoted.charAt(0) == '`' || text.indexOf('\\') < 0) {
             return text;
         }
-        // Escapes can spell the single bytes of a character.
+        // Decode to bytes, because escapes can encode individual bytes of a UTF-8 character.
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int next = 0;
         for (int escape = text.indexOf('\\'); escape >= 0; escape = text.indexOf('\\', next)) {

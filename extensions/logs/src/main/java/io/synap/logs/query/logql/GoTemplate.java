@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** A template of {@code line_format} or {@code label_format}, in a subset of Go's syntax. Immutable. */
 record GoTemplate(List<Term> terms) {
-    /** The most characters of the output, and of every text on the way to it. */
+    /** The length limit for the output and for every intermediate string. */
     static final int LENGTH_MAX = 256 << 10;
 
     /** A part of a template. Its value is a String, Long, Double, Boolean or Instant. */
@@ -19,7 +19,7 @@ record GoTemplate(List<Term> terms) {
     /** A template's evaluation scope. The variable "." is set inside {@code with}. */
     record Scope(LogQlPipelineLine entry, Map<String, Object> variables) {}
 
-    /** Empty if the template fails; the entry then has the error. */
+    /** Renders the template. On failure, sets the entry's error label and returns empty. */
     Optional<String> render(LogQlPipelineLine entry) {
         try {
             return Optional.of(text(new Scope(entry, new HashMap<>())));

@@ -38,7 +38,7 @@ final class GoTemplateFunctions {
             return GoValueFormatter.text(values.get(index));
         }
 
-        /** As in Loki, a text that is no number counts as 0. */
+        /** As in Loki, a non-numeric string converts to 0. */
         double number(int index) {
             try {
                 return values.get(index) instanceof Number number
@@ -311,7 +311,7 @@ final class GoTemplateFunctions {
         defineArithmetic("max", Math::max, BigDecimal::max);
     }
 
-    /** The name with an "f" calculates with decimals, so that 0.1 and 0.2 make 0.3. */
+    /** Defines an integer function and its "f" variant, which uses decimal arithmetic so that 0.1 + 0.2 is 0.3. */
     private static void defineArithmetic(String name, LongBinaryOperator integerOperator, BinaryOperator<BigDecimal> decimalOperator) {
         define(
                 name,

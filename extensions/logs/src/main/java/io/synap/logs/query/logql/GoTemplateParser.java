@@ -49,8 +49,8 @@ final class GoTemplateParser {
             int open = text.indexOf("{{", position);
             boolean trims = open >= 0 && text.startsWith("-", open + 2) && Character.isWhitespace(charAt(open + 3));
             String literal = text.substring(position, open < 0 ? text.length() : open);
-            String kept = trims ? literal.stripTrailing() : literal;
-            terms.add(_ -> kept);
+            String trimmedLiteral = trims ? literal.stripTrailing() : literal;
+            terms.add(_ -> trimmedLiteral);
             position = open < 0 ? text.length() : open + (trims ? 3 : 2);
             if (open < 0 || peekWord().equals("else") || peekWord().equals("end")) {
                 break;
@@ -273,7 +273,7 @@ final class GoTemplateParser {
         return index < text.length() ? text.charAt(index) : 0;
     }
 
-    /** A literal, which a function can look at before any line comes. */
+    /** A literal, whose value a function can inspect at parse time. */
     record Constant(Object constant) implements Term {
         @Override
         public Object value(GoTemplate.Scope scope) {

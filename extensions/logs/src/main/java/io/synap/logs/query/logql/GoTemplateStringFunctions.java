@@ -7,14 +7,14 @@ package io.synap.logs.query.logql;
 final class GoTemplateStringFunctions {
     private GoTemplateStringFunctions() {}
 
-    /** Fills a text up to the width; a longer one stays as it is. */
+    /** Pads a string to the width. A longer string is returned unchanged. */
     static String padded(String text, long width, boolean isLeftAligned, String filler) {
         GoTemplate.checkLength(width);
         String padding = filler.repeat((int) Math.max(0, width - text.codePointCount(0, text.length())));
         return isLeftAligned ? text + padding : padding + text;
     }
 
-    /** The characters between two indexes, as far as there are any. */
+    /** Returns the code points in [start, end), clamped to the string. */
     static String substring(String text, long start, long end) {
         int length = text.codePointCount(0, text.length());
         int first = Math.clamp(start, 0, length);
@@ -32,16 +32,16 @@ final class GoTemplateStringFunctions {
         return title.toString();
     }
 
-    /** @param times negative for all */
+    /** @param times the most replacements; negative for no limit */
     static String replace(String text, String old, String replacement, long times) {
         StringBuilder result = new StringBuilder();
         int next = 0;
-        int found = text.indexOf(old);
-        for (long done = 0; found >= 0 && done != times; done++) {
+        int matchIndex = text.indexOf(old);
+        for (long done = 0; matchIndex >= 0 && done != times; done++) {
             GoTemplate.checkLength(
-                    result.append(text, next, found).append(replacement).length());
-            next = found + old.length();
-            found = found == text.length() ? -1 : text.indexOf(old, Math.max(next, found + 1));
+                    result.append(text, next, matchIndex).append(replacement).length());
+            next = matchIndex + old.length();
+            matchIndex = matchIndex == text.length() ? -1 : text.indexOf(old, Math.max(next, matchIndex + 1));
         }
         return result.append(text, next, text.length()).toString();
     }

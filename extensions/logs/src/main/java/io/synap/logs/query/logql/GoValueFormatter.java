@@ -12,9 +12,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Formats template values as Go does. Methods throw IllegalArgumentException for what they cannot write. Stateless. */
+/**
+ * Formats template values as Go does. Methods throw IllegalArgumentException for unsupported values or formats.
+ * Stateless.
+ */
 final class GoValueFormatter {
-    /** The parts of Go's layouts of time, the longer before the shorter, each with its pattern in Java. */
+    /** Pairs of a Go time layout element and its Java pattern, with longer elements first. */
     private static final List<String> LAYOUT = List.of(
             "January",
             "MMMM",

@@ -11,7 +11,7 @@ final class IpAddressMatcher implements Predicate<String> {
     private final byte[] first;
     private final byte[] last;
 
-    /** @throws IllegalArgumentException for another text */
+    /** @throws IllegalArgumentException if the pattern is not an address, range or CIDR network */
     IpAddressMatcher(String pattern) {
         String[] parts = pattern.split("[-/]", 2);
         boolean isNetwork = pattern.contains("/");
@@ -40,10 +40,10 @@ final class IpAddressMatcher implements Predicate<String> {
                 continue;
             }
             if (end - start >= 2 && end - start <= LENGTH_MAX) {
-                byte[] found = parseAddress(text.substring(start, end));
-                if (found.length == first.length
-                        && Arrays.compareUnsigned(first, found) <= 0
-                        && Arrays.compareUnsigned(found, last) <= 0) {
+                byte[] address = parseAddress(text.substring(start, end));
+                if (address.length == first.length
+                        && Arrays.compareUnsigned(first, address) <= 0
+                        && Arrays.compareUnsigned(address, last) <= 0) {
                     return true;
                 }
             }
@@ -52,7 +52,7 @@ final class IpAddressMatcher implements Predicate<String> {
         return false;
     }
 
-    /** No bytes if the text is no address. */
+    /** Returns an empty array if the text is not an IP address. */
     private static byte[] parseAddress(String text) {
         if (text.contains("::") || text.chars().filter(character -> character == ':').count() >= 6) {
             try {

@@ -76,9 +76,9 @@ final class JsonParserStages {
     }
 
     /**
-     * The keys and indexes of a path such as {@code servers[0].headers["User-Agent"]}.
+     * Parses a path such as {@code servers[0].headers["User-Agent"]} into keys and indexes.
      *
-     * @throws IllegalArgumentException for another text
+     * @throws IllegalArgumentException if the path is malformed
      */
     static List<Object> parsePath(String expression) {
         String text = expression.strip();
@@ -125,7 +125,7 @@ final class JsonParserStages {
         return false;
     }
 
-    /** All levels share the name. A copy for each would take a thousand times the size of the line. */
+    /** All nesting levels share one name buffer. A copy per level could take a thousand times the size of the line. */
     private static void flatten(JsonParser json, StringBuilder name, LogQlPipelineLine entry) throws IOException {
         int prefixLength = name.length();
         while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {

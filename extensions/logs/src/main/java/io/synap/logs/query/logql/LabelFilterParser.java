@@ -84,7 +84,10 @@ final class LabelFilterParser {
                         sign * tokens.checked(() -> QuantityParser.bytes(quantity)));
     }
 
-    /** A line without the label is dropped. One whose label cannot be read stays, with an error. */
+    /**
+     * Builds a numeric comparison. A line without the label is dropped; a line with an unparsable value is kept with an
+     * error label.
+     */
     private static Predicate<LogQlPipelineLine> compare(
             String name, ToDoubleFunction<String> reader, LogQlOperator operator, double limit) {
         return entry -> {

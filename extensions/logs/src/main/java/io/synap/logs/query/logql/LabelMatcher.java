@@ -4,7 +4,7 @@ import java.util.function.Predicate;
 
 /** A test of a label's text: {@code name="value"}, or with !=, =~ or !~. */
 record LabelMatcher(String name, String operator, String value, Predicate<String> accepts) {
-    /** Reads what follows the name. */
+    /** Parses the operator and value after the label name. */
     static LabelMatcher parse(String name, LogQlTokenStream tokens) {
         String operator = tokens.expect("=", "!=", "=~", "!~");
         String value = tokens.string();

@@ -31,13 +31,16 @@ public final class LabelSets {
 
     private LabelSets() {}
 
-    /** A key as the name of a label: other characters than ASCII letters and digits become "_", and no digit is first. */
+    /**
+     * Converts a key to a valid label name: characters other than ASCII letters and digits become "_", and a leading
+     * digit gets a "_" prefix.
+     */
     public static String toLabelName(String key) {
         String name = sanitized(key);
         return !name.isEmpty() && LogQlLexer.isDigit(name.charAt(0)) ? "_" + name : name;
     }
 
-    /** As a selector: {@code {a="b", c="d"}}. */
+    /** Formats labels as a selector: {@code {a="b", c="d"}}. */
     public static String text(Map<String, String> labels) {
         return new TreeMap<>(labels)
                 .entrySet().stream()
@@ -73,7 +76,7 @@ public final class LabelSets {
         return 96 + bytes(name) + bytes(value);
     }
 
-    /** A text with one character outside of Latin-1 takes two bytes for each. */
+    /** Assumes two bytes per character, which applies to any string with a character outside Latin-1. */
     static long bytes(String text) {
         return 2L * text.length();
     }

@@ -5,11 +5,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A line of a log with its three kinds of labels. After a pipeline, a name occurs in only one of them. Nobody changes the maps.
+ * A log line with its three kinds of labels. After a pipeline, each name occurs in only one kind. The maps must not be
+ * modified.
  *
- * @param nanos since 1970
- * @param metadata Loki's structured metadata: labels of this line that do not select its stream
- * @param parsed what a pipeline has added, also {@code __error__}
+ * @param nanos epoch nanoseconds
+ * @param metadata Loki's structured metadata: per-line labels that do not identify the stream
+ * @param parsed the labels added by a pipeline, including {@code __error__}
  */
 public record LabeledLogLine(
         long nanos, String text, Map<String, String> stream, Map<String, String> metadata, Map<String, String> parsed) {

@@ -20,7 +20,7 @@ record LogQlBinaryExpression(
         LogQlMetricExpression left,
         LogQlMetricExpression right)
         implements LogQlMetricExpression {
-    /** The side on which several series can have the same partner. */
+    /** The "many" side of a many-to-one match (group_left or group_right); NONE for one-to-one. */
     enum Cardinality {
         NONE,
         LEFT,
@@ -75,7 +75,7 @@ record LogQlBinaryExpression(
         return vector;
     }
 
-    /** Keeps the values that have a partner, or those that have none. */
+    /** Keeps the samples that have a match in {@code others} (and), or those that have none (unless). */
     private List<LogQlSeries> filter(
             LogQlMetricContext evaluation, List<LogQlSeries> vector, List<LogQlSeries> others, boolean needsPartner) {
         Map<SortedMap<String, String>, BitSet> partners = new HashMap<>();

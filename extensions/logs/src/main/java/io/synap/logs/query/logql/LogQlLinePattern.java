@@ -62,7 +62,10 @@ record LogQlLinePattern(List<String> literals, List<String> captures) {
         }
     }
 
-    /** Every capture must take a character at least. As in Loki, the first text need not start the line. */
+    /**
+     * Whether the line matches. Each capture needs at least one character. As in Loki, the first literal is not
+     * anchored.
+     */
     boolean matches(String text) {
         int next = text.indexOf(literals.getFirst());
         if (next < 0) {

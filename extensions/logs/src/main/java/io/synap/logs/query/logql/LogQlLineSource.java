@@ -17,34 +17,31 @@ public interface LogQlLineSource {
     /** The outcome of a count. */
     enum CountResult {
         COMPLETE,
-        /** The time limit has ended it. */
+        /** The count timed out. */
         PARTIAL,
         /** Nothing was counted: the lines must be read. */
         DECLINED
     }
 
     /**
-     * The lines of some streams in a range of time.
+     * The lines of the selected streams in a time range.
      *
      * @param fromNanos inclusive; can be negative
      * @param toNanos exclusive
-     * @param substrings a hint: the query drops every line that lacks one of them, in this case of letters
+     * @param substrings a case-sensitive hint: the query drops every line that lacks any of them
      */
     record Scan(LogStreamSelector streams, long fromNanos, long toNanos, List<String> substrings) {}
 
     /** Takes counts in any order. Counts for the same time and labels add up. */
     interface Counter {
-        /**
-         * @param nanos any time within the step
-         * @param bytes of the texts in UTF-8
-         */
+        /** @param nanos any time within the step @param bytes the total UTF-8 size of the lines */
         void add(long nanos, Map<String, String> stream, Map<String, String> metadata, long lines, long bytes);
     }
 
     /**
-     * Gives lines to the reader until it answers false. An exception of the reader ends the reading and reaches the caller.
+     * Passes lines to the reader until it returns false. The reader's exceptions propagate to the caller.
      *
-     * @return false if the time limit has ended the reading
+     * @return false if the read timed out
      */
     boolean read(Scan scan, Order order, Predicate<LabeledLogLine> reader);
 
@@ -58,6 +55,9 @@ public interface LogQlLineSource {
         return CountResult.DECLINED;
     }
 
-    /** Is told of the heap that the query takes until its end. It can refuse with an exception, which reaches the caller. */
+    /**
+     * Reserves heap until the query ends. An implementation may refuse by throwing, and the exception propagates to the
+     * caller.
+     */
     default void reserve(long bytes) {}
 }

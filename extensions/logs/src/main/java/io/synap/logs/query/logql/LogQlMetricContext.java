@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 
 /** One evaluation of a metric query, with its resource usage. Memory is never released, so it limits the work too. */
 final class LogQlMetricContext {
-    /** Visits of a sample by functions that look at every sample in every window. */
+    /** The limit on sample visits by functions that scan every sample of every window. */
     static final long VISITS_MAX = 50_000_000;
 
     final LogQlLineSource lines;
@@ -45,7 +45,7 @@ final class LogQlMetricContext {
         }
     }
 
-    /** No time limit applies after the lines are read, so all series share the limit that each line has. */
+    /** Charges regex work. No timeout applies after the lines are read, so all series share one line's work limit. */
     void countRegexWork(long work) {
         regexWork += work;
         if (regexWork > BoundedRegexCompiler.WORK_MAX) {

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A part of a metric query. Immutable. */
+/** A node in the expression tree of a metric query. Immutable. */
 interface LogQlMetricExpression {
-    /** The series have different labels. The caller can change them. */
+    /** Returns series with distinct label sets. The caller may modify the series. */
     List<LogQlSeries> evaluate(LogQlMetricContext evaluation);
 
     /** Whether the order of the series has a meaning. */

@@ -6,9 +6,9 @@ import java.util.List;
 /**
  * The result of a metric query.
  *
- * @param series sorted by labels, unless an instant query sorts them; each has a value at one step at least
- * @param isScalar the query consists of numbers; it has one series without labels
- * @param isPartial the time limit has ended the reading, so lines are missing from the values
+ * @param series sorted by labels, unless an instant query sorts them; each has at least one sample
+ * @param isScalar whether the query is a scalar expression, which yields one series without labels
+ * @param isPartial whether reading timed out, so that the values omit some lines
  */
 public record LogQlMetricResult(List<LogQlSeries> series, QueryTimeSteps steps, boolean isScalar, boolean isPartial) {
     /** A value as Loki writes it: no exponent, no needless fraction; NaN, +Inf, -Inf. */

@@ -25,7 +25,7 @@ public final class LogQlPipeline {
         return !stages.isEmpty();
     }
 
-    /** The scan for this pipeline. */
+    /** Returns the scan for this pipeline, with its line filters pushed down as substring hints. */
     public LogQlLineSource.Scan scan(long fromNanos, long toNanos) {
         List<String> substrings = stages.stream()
                 .takeWhile(stage -> stage.kind() != LogQlStage.Kind.CHANGES_TEXT)
@@ -60,7 +60,10 @@ public final class LogQlPipeline {
                 : Optional.empty();
     }
 
-    /** For a query that keeps no label. As in Loki, parsers that nothing depends on do not run, and so cannot fail. */
+    /**
+     * Drops parsers that no stage depends on, for a query that keeps no labels. As in Loki, such parsers do not run and
+     * so cannot fail.
+     */
     LogQlPipeline withoutUnusedParsers() {
         List<LogQlStage> others = stages.stream()
                 .filter(stage -> stage.kind() != LogQlStage.Kind.PARSES)

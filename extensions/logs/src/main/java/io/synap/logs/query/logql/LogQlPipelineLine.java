@@ -6,9 +6,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A line on its way through a pipeline. The maps of the stored line are copied when they must change. */
+/** The mutable state of a line in a pipeline. The stored line's label maps are copied on write. */
 final class LogQlPipelineLine {
-    /** Nested keys and templates can make labels that are much larger than their line. */
+    /** The size limit for parsed labels. Nested keys and templates can produce labels much larger than their line. */
     static final int PARSED_BYTES_MAX = 1 << 20;
 
     /** The characters that all templates of a query can read and write for one line. This limits their memory and their time. */
@@ -57,12 +57,15 @@ final class LogQlPipelineLine {
         return value == null ? stream.get(name) : value;
     }
 
-    /** Empty if the label is missing. */
+    /** Returns the label's value, or an empty string if it is missing. */
     String get(String name) {
         return Objects.requireNonNullElse(find(name), "");
     }
 
-    /** Adds what a parser has found. A stored label keeps its name, and the first value of a name stays. */
+    /**
+     * Adds a parsed label. A name that collides with a stored label gets the suffix "_extracted", and the first value
+     * for a name wins.
+     */
     void extract(String name, String value) {
         String labelName = extractedName(name);
         if (!name.isEmpty() && !parsed.containsKey(labelName)) {

@@ -84,7 +84,7 @@ final class LogQlPipelineParser {
         }
     }
 
-    /** Reads a string, and reports what the reader refuses at its place. */
+    /** Reads a string literal and converts it. Conversion errors are reported at the literal's position. */
     private static <T> T parseStringArgument(LogQlTokenStream tokens, Function<String, T> reader) {
         String text = tokens.string();
         return tokens.checked(() -> reader.apply(text));

@@ -10,17 +10,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query in Loki's language. A log query gives lines, a metric query gives series. Immutable. Every refusal is a
+ * A parsed LogQL query. A log query returns lines, and a metric query returns series. Immutable. All query errors are a
  * {@link SynapException} with INVALID_ARGUMENT.
  */
 public final class LogQlQuery {
     /** The most series of a result, as in Loki. */
     public static final int SERIES_MAX = 500;
 
-    /** The heap that the series of one query can take, by an estimate. */
+    /** The limit on the estimated heap usage of one query's series. */
     static final long MEMORY_BYTES_MAX = 32 << 20;
 
-    /** The same for its lines. */
+    /** The limit on the estimated heap usage of one query's result lines. */
     private static final long LINES_BYTES_MAX = 16 << 20;
 
     private final @Nullable LogQlMetricExpression metric;
@@ -49,7 +49,7 @@ public final class LogQlQuery {
         return metric != null;
     }
 
-    /** The selector and the stages of a log query, for single lines. Refuses a metric query. */
+    /** Returns a log query's pipeline, for processing individual lines. Throws for a metric query. */
     public LogQlPipeline pipeline() {
         if (isMetric()) {
             throw invalidQuery("a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
@@ -69,7 +69,7 @@ public final class LogQlQuery {
         return logs(lines, fromNanos, toNanos, order, limit, 0);
     }
 
-    /** @param intervalNanos the least distance between two lines of the result */
+    /** @param intervalNanos the minimum time between two result lines */
     public LogQueryResult logs(
             LogQlLineSource lines,
             long fromNanos,
@@ -84,12 +84,12 @@ public final class LogQlQuery {
         if (limit <= 0) {
             throw invalidQuery("limit must be a positive value");
         }
-        List<LabeledLogLine> found = new ArrayList<>();
+        List<LabeledLogLine> resultLines = new ArrayList<>();
         Map<Map<String, String>, Map<String, String>> streams = new HashMap<>();
         long[] bytes = {0};
         boolean isComplete = lines.read(pipeline.scan(fromNanos, toNanos), order, stored -> {
-            boolean isSkipped = !found.isEmpty()
-                    && Math.abs(stored.nanos() - found.getLast().nanos()) < intervalNanos;
+            boolean isSkipped = !resultLines.isEmpty()
+                    && Math.abs(stored.nanos() - resultLines.getLast().nanos()) < intervalNanos;
             LabeledLogLine line = isSkipped ? null : pipeline.apply(stored);
             if (line != null) {
                 long lineBytes = LabelSets.bytes(line.text())
@@ -100,16 +100,16 @@ public final class LogQlQuery {
                                 : 0);
                 lines.reserve(lineBytes);
                 bytes[0] += lineBytes;
-                found.add(new LabeledLogLine(
+                resultLines.add(new LabeledLogLine(
                         line.nanos(),
                         line.text(),
                         streams.getOrDefault(line.stream(), line.stream()),
                         line.metadata(),
                         line.parsed()));
             }
-            return found.size() < limit && bytes[0] < LINES_BYTES_MAX;
+            return resultLines.size() < limit && bytes[0] < LINES_BYTES_MAX;
         });
-        return new LogQueryResult(found, !isComplete || (found.size() < limit && bytes[0] >= LINES_BYTES_MAX));
+        return new LogQueryResult(resultLines, !isComplete || (resultLines.size() < limit && bytes[0] >= LINES_BYTES_MAX));
     }
 
     /** Runs a metric query: over a range with {@link QueryTimeSteps#of}, or for an instant with {@link QueryTimeSteps#at}. */

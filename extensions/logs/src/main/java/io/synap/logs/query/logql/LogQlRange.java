@@ -7,9 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The argument of a {@link LogQlRangeFunction}. The window of a time t is (t - offset - range, t - offset]. */
 record LogQlRange(LogQlPipeline pipeline, @Nullable Unwrap unwrap, long rangeNanos, long offsetNanos) {
-    /** Takes the sample from a label. The filters follow it, and so can drop the lines whose label it cannot read. */
+    /**
+     * The unwrap stage, which takes the sample from a label. Its filters run afterwards, so they can drop lines with an
+     * unparsable value.
+     */
     record Unwrap(String label, ToDoubleFunction<String> reader, List<LogQlStage> filters) {
-        /** Empty if the line is dropped. */
+        /** Returns the sample, or empty if the line is dropped. */
         OptionalDouble sample(LogQlPipelineLine entry) {
             String text = entry.get(label);
             if (text.isEmpty()) {

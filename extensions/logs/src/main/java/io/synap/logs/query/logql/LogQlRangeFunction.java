@@ -52,7 +52,7 @@ enum LogQlRangeFunction {
         return this == RATE || this == BYTES_RATE || this == RATE_COUNTER;
     }
 
-    /** Whether a summary is not enough. */
+    /** Whether the function needs the raw samples instead of a {@link SampleAggregate}. */
     boolean needsSamples() {
         return this == QUANTILE_OVER_TIME || this == RATE_COUNTER;
     }
@@ -73,7 +73,7 @@ enum LogQlRangeFunction {
         return weight == 0 ? values[lower] : values[lower] * (1 - weight) + values[lower + 1] * weight;
     }
 
-    /** The increase of a counter. A value below the one before it means that the counter has started again at zero. */
+    /** The increase of a counter. A decrease is treated as a counter reset. */
     static double increase(double[] values) {
         double increase = 0;
         for (int i = 1; i < values.length; i++) {

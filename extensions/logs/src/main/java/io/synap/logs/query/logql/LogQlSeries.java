@@ -3,7 +3,10 @@ package io.synap.logs.query.logql;
 import java.util.BitSet;
 import java.util.SortedMap;
 
-/** Labels with a value at some of the {@link QueryTimeSteps}. No label is empty. Only the evaluation of its query changes it. */
+/**
+ * A time series: non-empty labels, and samples at some of the {@link QueryTimeSteps}. Modified only while its query is
+ * evaluated.
+ */
 public final class LogQlSeries {
     private final SortedMap<String, String> labels;
     private final double[] values;
@@ -23,7 +26,7 @@ public final class LogQlSeries {
         return present.get(step);
     }
 
-    /** Has a meaning only if the series {@link #has} the step. */
+    /** Returns the sample at a step. Valid only if the series {@link #has} that step. */
     public double value(int step) {
         return values[step];
     }

@@ -5,10 +5,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * A step of a pipeline.
+ * A pipeline stage.
  *
- * @param requirements substrings that a line must have for FILTERS_TEXT; the labels that it reads for ONLY_LABELS
- * @param processor changes the entry, and says whether it stays
+ * @param requirements for FILTERS_TEXT, the substrings that a line must contain; for ONLY_LABELS, the labels that
+ *     the stage reads
+ * @param processor transforms the line and returns false to drop it
  */
 record LogQlStage(Kind kind, List<String> requirements, Predicate<LogQlPipelineLine> processor) {
     /** A stage's effect, for filter pushdown. */

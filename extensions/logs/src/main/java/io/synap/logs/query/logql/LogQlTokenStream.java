@@ -15,7 +15,9 @@ final class LogQlTokenStream {
     static final int LENGTH_MAX = 32_768;
     static final int DEPTH_MAX = 64;
 
-    /** Stages, filters and operators together. Chains of them nest without parentheses. */
+    /**
+     * The limit on stages, filters and operators combined. Chains of them add recursion depth even without parentheses.
+     */
     static final int PARTS_MAX = 500;
 
     private final LogQlLexer lexer;
@@ -105,7 +107,7 @@ final class LogQlTokenStream {
         return expect(Kind.IDENTIFIER);
     }
 
-    /** Takes a sign if there is one, and gives it as a factor. */
+    /** Consumes an optional sign and returns 1 or -1. */
     int sign() {
         return is("-", "+") && take().text().equals("-") ? -1 : 1;
     }
@@ -148,7 +150,7 @@ final class LogQlTokenStream {
         }
     }
 
-    /** Reports an IllegalArgumentException as a mistake in the token that was taken last. */
+    /** Runs a conversion, and reports an IllegalArgumentException as a parse error at the last consumed token. */
     <T> T checked(Supplier<T> conversion) {
         Token last = tokens.get(position - 1);
         try {
@@ -160,12 +162,12 @@ final class LogQlTokenStream {
 
     SynapException unexpected(String expected) {
         Token token = peek();
-        String found = switch (token.kind()) {
+        String actual = switch (token.kind()) {
             case END -> "$end";
             case SYMBOL -> token.text();
             case IDENTIFIER, STRING, NUMBER, QUANTITY, RANGE -> token.kind().name();
         };
-        return error(token, "syntax error: unexpected " + found + ", expecting " + expected);
+        return error(token, "syntax error: unexpected " + actual + ", expecting " + expected);
     }
 
     SynapException error(Token token, String message) {

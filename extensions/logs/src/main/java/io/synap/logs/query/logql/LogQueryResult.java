@@ -8,14 +8,14 @@ import java.util.TreeMap;
 /**
  * The result of a log query.
  *
- * @param lines in the order that was asked for
- * @param isPartial the limit of time or of memory has ended the query before its limit of lines
+ * @param lines in the requested order
+ * @param isPartial whether the time or memory limit stopped the query before its line limit
  */
 public record LogQueryResult(List<LabeledLogLine> lines, boolean isPartial) {
     /**
-     * The lines by their labels, sorted by these.
+     * Groups the lines into streams, sorted by labels.
      *
-     * @param isCategorized whether only stream labels make a stream, as with Loki's flag {@code categorize-labels}
+     * @param isCategorized whether to group by stream labels only, as with Loki's flag {@code categorize-labels}
      */
     public SortedMap<SortedMap<String, String>, List<LabeledLogLine>> streams(boolean isCategorized) {
         SortedMap<SortedMap<String, String>, List<LabeledLogLine>> streams = new TreeMap<>(LabelSets.ORDER);

@@ -18,7 +18,7 @@ public final class LogStreamSelector implements Predicate<Map<String, String>> {
     }
 
     /**
-     * Reads a selector that stands alone. Unlike that of a query, it can match every stream, as {@code {}} does.
+     * Parses a standalone selector. Unlike a query's selector, it may match every stream, as {@code {}} does.
      *
      * @throws SynapException INVALID_ARGUMENT
      */
@@ -44,7 +44,7 @@ public final class LogStreamSelector implements Predicate<Map<String, String>> {
         return matchers.stream().map(LabelMatcher::name).distinct().toList();
     }
 
-    /** The labels that have one matcher, which is "=". */
+    /** Returns the labels whose only matcher is an equality with a non-empty value. */
     public SortedMap<String, String> equalities() {
         SortedMap<String, String> labels = new TreeMap<>();
         Set<String> seen = new HashSet<>();

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Parses numbers, durations and sizes as Loki does. Every method throws IllegalArgumentException for another text.
+ * Parses numbers, durations and sizes as Loki does. All methods throw IllegalArgumentException for malformed input.
  * Stateless.
  */
 public final class QuantityParser {
@@ -69,7 +69,7 @@ public final class QuantityParser {
         if (text.isEmpty() || text.length() > LENGTH_MAX) {
             throw invalid("number", text);
         }
-        // Java would also take blanks around the number, and suffixes such as "d".
+        // Double.parseDouble would also accept surrounding whitespace and suffixes such as "d".
         if (isNumberChar(text.charAt(text.length() - 1)) && text.charAt(0) > ' ') {
             try {
                 return Double.parseDouble(text);

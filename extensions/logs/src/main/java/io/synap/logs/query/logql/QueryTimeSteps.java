@@ -4,10 +4,10 @@ import io.synap.protocol.error.SynapException;
 
 /** The evaluation timestamps of a metric query. */
 public record QueryTimeSteps(long startNanos, long stepNanos, int count) {
-    /** As in Loki, this many steps can follow the first time. */
+    /** The most steps after the start time, as in Loki. */
     public static final int STEPS_MAX = 11_000;
 
-    /** In 2128. The longest duration can be added without an overflow. */
+    /** The latest supported time, in the year 2128. Adding the longest duration to it does not overflow. */
     private static final long NANOS_MAX = 5_000_000_000_000_000_000L;
 
     /**
@@ -35,7 +35,7 @@ public record QueryTimeSteps(long startNanos, long stepNanos, int count) {
         return new QueryTimeSteps(startNanos, stepNanos, (int) steps + 1);
     }
 
-    /** The one time of an instant query. */
+    /** The single timestamp of an instant query. */
     public static QueryTimeSteps at(long nanos) {
         return of(nanos, nanos, 1);
     }

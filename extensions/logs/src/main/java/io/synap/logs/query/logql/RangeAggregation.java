@@ -12,17 +12,17 @@ import java.util.Set;
 import java.util.SortedMap;
 
 /**
- * A function over the windows of a log, such as {@code rate({…}[5m])}: the place where lines become series.
+ * A range aggregation such as {@code rate({…}[5m])}, which turns log lines into series.
  *
  * @param quantile the first argument of {@code quantile_over_time}
  */
 record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange range, LabelGrouping grouping)
         implements LogQlMetricExpression {
-    /** With more counts than this for each stream, the lines are read. */
+    /** The most count buckets per stream. Beyond this, lines are read instead of counted in the index. */
     private static final int COUNT_BUCKETS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
 
     /**
-     * The same as an aggregation around this function, if the lines can go straight to their groups. Labels with many values then
+     * Pushes an enclosing aggregation into this function if that gives the same result. High-cardinality labels then
      * cost no memory.
      */
     Optional<LogQlMetricExpression> pushDown(SampleAggregate.Fold outer, LabelGrouping groups) {
@@ -82,7 +82,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
             LogQlMetricContext evaluation, LogQlLineSource.Scan scan, LogQlLineSource.Counter counter) {
         Optional<Set<String>> labelsRead = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;
-        // Every edge of a window is an edge of these steps.
+        // Use the GCD of step and range, so that every window boundary is a bucket boundary.
         long stepNanos = steps.count() == 1
                 ? range.rangeNanos()
                 : BigInteger.valueOf(steps.stepNanos())
@@ -165,7 +165,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         return series;
     }
 
-    /** A reading that has not come to its end proves no absence. */
+    /** Evaluates absent_over_time. An incomplete read yields no samples, because it cannot prove absence. */
     private List<LogQlSeries> absentSeries(LogQlMetricContext evaluation, List<LogQlSeries> present, boolean isComplete) {
         LogQlSeries absent = evaluation.newSeries(range.pipeline().selector().equalities());
         evaluation.forEachStep(step -> {

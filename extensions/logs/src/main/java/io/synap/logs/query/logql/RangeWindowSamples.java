@@ -6,8 +6,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The samples of one series. Samples that lie in the same windows share a cell with their {@link SampleAggregate}, so the memory depends on
- * the steps and not on the lines. The cells are in the order of time.
+ * The samples of one series. Samples that fall in the same windows share one cell holding their
+ * {@link SampleAggregate}, so memory grows with steps, not lines. Cells are in time order.
  */
 final class RangeWindowSamples {
     private static final int CELL_BYTES = 28;
@@ -16,10 +16,10 @@ final class RangeWindowSamples {
     private final Fold fold;
     private final SampleAggregate scratch;
 
-    /** The first step of a cell in the upper half, and its last step in the lower. Both rise with time. */
+    /** Each cell's first step in the high 16 bits and last step in the low 16 bits. Both increase with time. */
     private int[] spans = new int[0];
 
-    /** Three numbers for each cell. */
+    /** Each cell's count, value and sum of squared deviations. */
     private double[] cells = new double[0];
 
     private int size;
@@ -50,8 +50,9 @@ final class RangeWindowSamples {
     }
 
     /**
-     * Sets the result of the fold for every window. It takes constant time for each cell and step: a cell before {@code middle}
-     * is overwritten with the summary of the cells from it up to there, and {@code back} is that of the cells after these.
+     * Computes every window's aggregate with the two-stacks sliding window algorithm, in amortized constant time per
+     * cell and step. Each cell before {@code middle} is overwritten with its suffix aggregate up to {@code middle}, and
+     * {@code back} aggregates the later cells.
      */
     void fold(LogQlSeries series, double divisor) {
         SampleAggregate back = new SampleAggregate(fold);
@@ -83,7 +84,7 @@ final class RangeWindowSamples {
         }
     }
 
-    /** Sets the result of a function of the appended samples for every window. */
+    /** Applies a function to the raw samples of every window. */
     void apply(LogQlSeries series, ToDoubleFunction<double[]> function) {
         int first = 0;
         int end = 0;

@@ -2,7 +2,7 @@ package io.synap.logs.query.logql;
 
 /** A partial aggregate of samples. Adjacent aggregates can be merged. */
 final class SampleAggregate {
-    /** The functions that need no more than a summary. */
+    /** The functions that can be computed from partial aggregates. */
     enum Fold {
         SUM,
         COUNT,
@@ -34,7 +34,10 @@ final class SampleAggregate {
         this.squares = squares;
     }
 
-    /** Adds values that come after the present ones. MIN and MAX prefer any number to NaN. */
+    /**
+     * Merges the aggregate of later samples, using the parallel variance formula of Chan et al. MIN and MAX prefer any
+     * number to NaN.
+     */
     void add(double otherCount, double otherValue, double otherSquares) {
         if (count == 0) {
             set(otherCount, otherValue, otherSquares);

@@ -27,7 +27,7 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, LogQ
         return results;
     }
 
-    /** NaN is last in both directions. The labels decide between equal values. */
+    /** Orders series by their value at a step. NaN sorts last in both directions, and labels break ties. */
     private static Comparator<LogQlSeries> byValue(int step, boolean isDescending) {
         return Comparator.<LogQlSeries>comparingDouble(
                         series -> isDescending ? -series.value(step) : series.value(step))

@@ -30,21 +30,22 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a project as the lines of one LogQL query, such as {@code LogQlQuery.parse(text).metrics(lines,
- * QueryTimeSteps.at(now))}. Its methods throw PROJECT_NOT_FOUND. Confined to one thread, which may wait.
+ * Serves a project's records from the search index to one LogQL query, as in
+ * {@code LogQlQuery.parse(text).metrics(lines, QueryTimeSteps.at(now))}. Methods may block, and throw
+ * PROJECT_NOT_FOUND. Confined to one thread.
  */
 public final class IndexedLogQlSource implements LogQlLineSource {
-    /** Grafana groups its histogram by these. */
+    /** The labels by which Grafana groups its log volume histogram. */
     private static final Set<String> LEVEL_LABELS = Set.of("level", LokiStreamLabels.LEVEL);
 
-    /** With one of these attributes, the metadata of a record has other levels than the index knows. */
+    /** Attributes that can make a record's level metadata differ from its indexed level. */
     private static final List<String> LEVEL_ATTRIBUTES =
             List.of("level", LokiStreamLabels.SENT_LEVEL, LokiStreamLabels.LEVEL, "detected.level");
 
     private static final int STREAMS_MAX = 10_000;
     private static final long STREAMS_BYTES_MAX = 32 << 20;
 
-    /** The lines with the same labels. */
+    /** A stream's labels with its line and byte totals. */
     static final class LogStream {
         final SortedMap<String, String> labels;
         long lines;
@@ -61,7 +62,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     private final long startNanos = System.nanoTime();
     private final Duration timeout;
     private final LongConsumer heapReserver;
-    /** Null before the first search. */
+    /** The index lag; null before the first search. */
     private @Nullable LogIndexLag lag;
 
     private long waitedNanos;
@@ -69,7 +70,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     private long processedLines;
     private long processedBytes;
 
-    /** @param timeout for all its calls together, from here on; the wait for the index does not count */
+    /** @param timeout the total for all calls, measured from construction, excluding the wait for the index */
     public IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration timeout) {
         this(store, index, project, timeout, _ -> {});
     }
@@ -102,7 +103,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         heapReserver.accept(bytes);
     }
 
-    /** Returns false if records are missing. */
+    /** Reads the matching records, and returns false if the result is partial. */
     boolean readRecords(Scan scan, boolean newestFirst, Predicate<Found> reader) {
         return search(
                 criteriaFor(scan),
@@ -137,7 +138,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         return List.copyOf(streamsByLabels.values());
     }
 
-    /** Gives the time and the size of each line to the counter of its stream, which can be asked for several times. */
+    /** Passes each line's time and size to its stream's counter. A stream's counter may be requested more than once. */
     void countLineSizes(Scan scan, Function<SortedMap<String, String>, LogIndexSearch.Counter> counters) {
         search(criteriaFor(scan), search -> search.countByStream(counters));
     }
@@ -167,10 +168,10 @@ public final class IndexedLogQlSource implements LogQlLineSource {
 
     private boolean hasLevelAttributes(Scan scan) {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
-            long[] found = {0};
+            long[] matchCount = {0};
             ObjectNode filters = filters(scan).put("attributes." + name + "__isnotnull", true);
-            return !search(LogSearchCriteria.of(store, project, filters), search -> found[0] = search.count())
-                    || found[0] > 0;
+            return !search(LogSearchCriteria.of(store, project, filters), search -> matchCount[0] = search.count())
+                    || matchCount[0] > 0;
         });
     }
 
@@ -185,7 +186,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         }
     }
 
-    /** The milliseconds that contain the range. */
+    /** Returns the scan's time range as filters, rounded outwards to milliseconds. */
     private static ObjectNode filters(Scan scan) {
         return SnakeCaseJson.object()
                 .put("from", Math.floorDiv(scan.fromNanos(), LokiParameters.MILLISECOND_NANOS))
@@ -227,7 +228,8 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         }
 
         void flush() {
-            // The index checks the time only after thousands of lines, and the stages can run for each.
+            // Check the deadline here, because the index checks it only every few thousand lines and the stages can run
+            // per line.
             if (lines > 0 && remainingTime().isNegative()) {
                 isPartial = true;
             } else if (lines > 0) {
@@ -249,14 +251,17 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         return timeout.minusNanos(System.nanoTime() - startNanos - waitedNanos);
     }
 
-    /** Returns whether the result is whole. Only the first search waits for the index, which is always behind while lines arrive. */
+    /**
+     * Runs a search and returns whether its result is complete. Only the first search waits for the index, which always
+     * lags during ingestion.
+     */
     private boolean search(LogSearchCriteria criteria, Consumer<LogIndexSearch> action) {
         long beforeNanos = System.nanoTime();
         try (LogIndexSearch search =
                 lag == null ? index.search(criteria, remainingTime()) : index.searchAtOnce(criteria, remainingTime())) {
             waitedNanos += lag == null ? System.nanoTime() - beforeNanos : 0;
             action.accept(search);
-            // The lines that arrive during the query are not missing in it.
+            // Keep the initial lag: lines that arrive during the query do not count as missing.
             if (lag == null || search.isPartial()) {
                 lag = search.lag();
             }
@@ -265,12 +270,12 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         }
     }
 
-    /** Tells that a limit of the caller has left something out. */
+    /** Marks the result as truncated by one of the caller's limits. */
     void markPartial() {
         isPartial = true;
     }
 
-    /** Sentences about what the results so far lack; none if they are whole. */
+    /** Returns warnings about incomplete results; empty if the results are complete. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         if (isPartial) {
@@ -278,7 +283,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
                     remainingTime().isNegative()
                             ? "The result is partial: the query has reached its time limit. Choose a shorter range or"
                                     + " fewer streams."
-                            : "The result is partial: it has reached a limit of size, or the index is not complete.");
+                            : "The result is partial: it has reached a size limit, or the index is not complete.");
         }
         if (lag != null && lag.millis() > 0) {
             String reason = lag.status().reason();

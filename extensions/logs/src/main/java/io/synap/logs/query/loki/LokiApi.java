@@ -17,19 +17,19 @@ import java.util.List;
 
 /** The commands of Loki's query API. Thread-safe. */
 public final class LokiApi {
-    /** The start of their names. Their errors are plain text. */
+    /** The name prefix of the Loki commands, whose errors are sent as plain text. */
     public static final String PREFIX = "logs.loki_";
 
-    /** The header with which a client asks for a form of results. */
+    /** The request header that selects the response encoding. */
     public static final String FLAGS = "x-loki-response-encoding-flags";
 
     /** The flag for metadata and parsed labels beside each line. */
     public static final String CATEGORIZE = "categorize-labels";
 
-    /** Clients choose their features by it. */
+    /** The Loki version to report. Clients enable features by it. */
     private static final String LOKI_VERSION = "3.5.0";
 
-    /** Writes the members of an answer. */
+    /** Writes the members of a response object. */
     private interface Route {
         void respond(LokiRequest lokiRequest) throws IOException;
     }
@@ -42,7 +42,7 @@ public final class LokiApi {
         this.index = index;
     }
 
-    /** The project of a request that names this one, which can be empty. */
+    /** Returns the requested project, or "default" if the request names none. */
     public static String project(String requestedProject) {
         return requestedProject.isEmpty() ? "default" : requestedProject;
     }
@@ -79,7 +79,8 @@ public final class LokiApi {
         try (LokiResponseBuffer response = new LokiResponseBuffer(request.heap())) {
             IndexedLogQlSource source = new IndexedLogQlSource(
                     store, index, project, store.settings().index().searchTimeMax(), response::reserve);
-            // It is not closed, because that would write again after a refusal. It holds only heap.
+            // The generator is not closed, because closing would write again after a rejected write. It holds only
+            // heap.
             JsonGenerator out = SnakeCaseJson.MAPPER.createGenerator(response);
             out.writeStartObject();
             route.respond(new LokiRequest(project, parameters, source, out));
@@ -91,7 +92,7 @@ public final class LokiApi {
             out.flush();
             return response.reply();
         } catch (JsonMappingException e) {
-            // Jackson wraps a refusal of the answer.
+            // Jackson wraps exceptions from the response buffer.
             if (e.getCause() instanceof SynapException refusal) {
                 throw refusal;
             }

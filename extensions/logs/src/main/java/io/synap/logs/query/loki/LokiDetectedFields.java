@@ -24,7 +24,10 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The metadata of the latest lines of a query, and what {@code json} or {@code logfmt} finds in them. Confined to one thread. */
+/**
+ * Loki's detected fields: samples a query's latest lines for structured metadata and for {@code json} or {@code logfmt}
+ * fields. Confined to one thread.
+ */
 final class LokiDetectedFields {
     private static final LogQlPipeline JSON =
             LogQlQuery.parse("{any=\"stream\"} | json").pipeline();
@@ -58,7 +61,7 @@ final class LokiDetectedFields {
         }
     }
 
-    /** @param parsers none for metadata */
+    /** @param parsers the parsers that extract the field; empty for structured metadata */
     private record Field(SortedSet<String> values, SortedSet<String> parsers, List<String> jsonPath) {}
 
     private final LokiRequest request;
@@ -163,7 +166,7 @@ final class LokiDetectedFields {
         reservedBytes += bytes;
     }
 
-    /** The keys that lead to each label of a line. Grafana needs them to extract one field. */
+    /** Returns the JSON path of each label in a line. Grafana needs it to extract a single field. */
     private static Map<String, List<String>> paths(String text) {
         Map<String, List<String>> paths = new HashMap<>();
         try (JsonParser json = SnakeCaseJson.MAPPER.createParser(text)) {
@@ -184,7 +187,7 @@ final class LokiDetectedFields {
                 }
             }
         } catch (IOException e) {
-            // As in the stage json, what was found before the mistake stays.
+            // Like the json stage, keep the paths found before the syntax error.
             return paths;
         }
         return paths;

@@ -26,13 +26,13 @@ final class LokiParameters {
     static final long SECOND_NANOS = 1_000_000_000;
     static final long MILLISECOND_NANOS = 1_000_000;
 
-    /** The most lines of an answer, as in Loki. */
+    /** The most lines per response, as in Loki. */
     static final int LINES_MAX = 5000;
 
     private static final int FORM_BYTES_MAX = 256 << 10;
     private static final int SELECTORS_MAX = 64;
 
-    /** Times and durations stay so far below the range of a long that their sums fit: the year 2116. */
+    /** The upper bound for times and durations (the year 2116), chosen so that their sums cannot overflow. */
     private static final long NANOS_MAX = Long.MAX_VALUE / 2;
 
     private static final Pattern DECIMAL = Pattern.compile("-?\\d{1,19}(\\.\\d{0,18})?([eE][+-]?\\d{1,2})?");
@@ -53,7 +53,7 @@ final class LokiParameters {
     private final boolean categorizesLabels;
 
     /**
-     * @param arguments of the path and the query
+     * @param arguments the path and query parameters
      * @param form the body of a POST
      * @param flags the header X-Loki-Response-Encoding-Flags
      */
@@ -96,12 +96,12 @@ final class LokiParameters {
         }
     }
 
-    /** Whether structured metadata and parsed labels are wanted apart from those of the stream. */
+    /** Whether the client wants structured metadata and parsed labels separate from stream labels. */
     boolean categorizesLabels() {
         return categorizesLabels;
     }
 
-    /** Empty if it is missing. */
+    /** Returns the parameter's value, or an empty string if it is missing. */
     String text(String name) {
         return values.getOrDefault(name, List.of("")).getFirst();
     }
@@ -169,7 +169,7 @@ final class LokiParameters {
         return time("start", nowNanos - duration("since", 3600 * SECOND_NANOS));
     }
 
-    /** The distance of the points of a series; by default there are about 250. */
+    /** The step between points, in nanoseconds. The default yields about 250 points. */
     long step() {
         long length = end() - start();
         long step = duration("step", Math.max(1, length / SECOND_NANOS / 250) * SECOND_NANOS);

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Turns a template into an argument of LogQL's filter {@code |>}. The template is that of the message, but the filter sees the whole
- * line, with its header, its escapes and its lists. So the filter gets those parts of the template that a line really has. Immutable.
+ * Converts a template to an argument for LogQL's pattern filter {@code |>}. The template describes only the message,
+ * while the filter sees the whole line with its header, escapes and lists. So the filter uses only those parts of the
+ * template that occur in the line. Immutable.
  */
 final class LokiPatternFilter {
     private static final String ANY = "<_>";
@@ -18,7 +19,10 @@ final class LokiPatternFilter {
         literals = PLACEHOLDER.splitAsStream(template).toList();
     }
 
-    /** A filter that matches this line. As in LogQL, each text is at its first occurrence, and a placeholder is never empty. */
+    /**
+     * Builds a filter that matches this line. As in LogQL, each literal matches its first occurrence, and a placeholder
+     * is never empty.
+     */
     String filterFor(String line) {
         StringBuilder filter = new StringBuilder();
         int linePosition = 0;
@@ -36,7 +40,9 @@ final class LokiPatternFilter {
         return filter.append(linePosition < line.length() ? ANY : "").toString();
     }
 
-    /** The most tokens of a constant, from an index on, that the rest of the line has in a row. */
+    /**
+     * Returns the longest run of the literal's tokens, starting at {@code from}, that occurs in the rest of the line.
+     */
     private static String longestPart(String literal, int from, String line, int linePosition) {
         if (line.indexOf(literal.substring(from), linePosition) >= 0) {
             return literal.substring(from);
@@ -45,7 +51,7 @@ final class LokiPatternFilter {
         for (int foundAt = linePosition; (foundAt = line.indexOf(literal.substring(from, tokenEnd(literal, to)), foundAt)) >= 0; ) {
             to = tokenEnd(literal, to);
         }
-        // It could form a placeholder with the next part.
+        // Drop a trailing angle bracket, which could form a placeholder with the next part.
         return literal.substring(from, to > from && literal.charAt(to - 1) == '<' ? to - 1 : to);
     }
 

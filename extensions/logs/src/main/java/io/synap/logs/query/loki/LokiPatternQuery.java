@@ -14,17 +14,23 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/** Counts the mined patterns of some lines, and writes them as LogQL's filter {@code |>} takes them. Confined to one thread. */
+/**
+ * Counts the mined patterns of the selected lines, and writes them in the syntax of LogQL's pattern filter {@code |>}.
+ * Confined to one thread.
+ */
 final class LokiPatternQuery {
-    /** As in Loki. */
+    /** The most patterns per response, as in Loki. */
     private static final int PATTERNS_MAX = 300;
 
-    /** Of templates and samples. */
+    /** The heap limit for templates and samples. */
     private static final long RESERVED_BYTES_MAX = 16 << 20;
 
     private static final int SAMPLE_BYTES = 96;
 
-    /** The heap has no capacity for all templates in each request. Rarer patterns use the one in each record, which can be narrower. */
+    /**
+     * The most templates loaded per request, to bound the heap. Rarer patterns use the template stored in each record,
+     * which can be more specific.
+     */
     private static final int TEMPLATES_MAX = 1_000;
 
     private record Key(String filter, String level) {}

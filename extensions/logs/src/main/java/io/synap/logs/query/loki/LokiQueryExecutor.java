@@ -44,7 +44,7 @@ final class LokiQueryExecutor {
             long step = parameters.step();
             long first = parameters.start() / step;
             long last = Math.ceilDiv(parameters.end(), step);
-            // That can add two points to a range that has as many as are allowed.
+            // Alignment can add two points, so clamp the range to the step limit.
             QueryTimeSteps steps =
                     QueryTimeSteps.of(Math.max(first, last - QueryTimeSteps.STEPS_MAX) * step, last * step, step);
             write(request, query.metrics(request.source(), steps), true);

@@ -7,12 +7,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A request authorized for its project. Confined to one thread, which may wait.
+ * A request authorized for its project. Confined to one thread; methods may block.
  *
- * @param out is inside the object of the answer
+ * @param out positioned inside the response object
  */
 record LokiRequest(String project, LokiParameters parameters, IndexedLogQlSource source, JsonGenerator out) {
-    /** That of the parameter {@code query}; without it, one for all streams. */
+    /** The selector in the {@code query} parameter; matches all streams if that is absent. */
     LogStreamSelector selector() {
         return LogStreamSelector.parse(parameters.text("query").isEmpty() ? "{}" : parameters.text("query"));
     }
@@ -25,7 +25,7 @@ record LokiRequest(String project, LokiParameters parameters, IndexedLogQlSource
         return source.streams(selector(), parameters.start(), parameters.end());
     }
 
-    /** Starts the usual answer; the value of its data must follow. */
+    /** Starts a success response. The caller must write the value of {@code data} next. */
     JsonGenerator beginData() throws IOException {
         out.writeStringField("status", "success");
         out.writeFieldName("data");

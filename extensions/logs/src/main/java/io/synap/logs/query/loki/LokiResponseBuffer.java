@@ -23,14 +23,14 @@ final class LokiResponseBuffer extends ByteArrayOutputStream {
     public synchronized void write(byte[] bytes, int from, int length) {
         if (count + length > BYTES_MAX) {
             throw ExtensionRequest.invalid(
-                    "the answer has more than " + (BYTES_MAX >> 20) + " MB; lower limit, or increase step");
+                    "the response has more than " + (BYTES_MAX >> 20) + " MB; lower limit, or increase step");
         }
         // The array grows by doubling.
         reserve(2L * length);
         super.write(bytes, from, length);
     }
 
-    /** Takes heap until the answer is closed. */
+    /** Reserves heap until this buffer is closed. */
     void reserve(long bytes) {
         if (!heap.tryReserve(bytes)) {
             throw new SynapException(

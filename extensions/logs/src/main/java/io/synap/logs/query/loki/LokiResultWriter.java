@@ -76,7 +76,7 @@ final class LokiResultWriter {
         out.writeEndArray();
     }
 
-    /** Seconds with at most three decimals, and the value as a text. */
+    /** Writes the time as seconds with at most three decimals, and the value as a string. */
     static void sample(JsonGenerator out, long nanos, double value) throws IOException {
         out.writeNumber(BigDecimal.valueOf(nanos / LokiParameters.MILLISECOND_NANOS, 3)
                 .stripTrailingZeros()

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A request for Loki's tail. Immutable. */
 public final class LokiTailRequest {
-    /** Below the root, and below a project. */
+    /** The tail path, served both at the server root and under a project. */
     public static final String PATH = LokiDescriptors.ROOT + "/tail";
 
     /** Gives each line as a stream with one entry. */
@@ -44,7 +44,7 @@ public final class LokiTailRequest {
         return parameters.categorizesLabels();
     }
 
-    /** Reads the query, which can take too long for an event loop. Refuses a wrong request with INVALID_ARGUMENT. */
+    /** Parses the query, which can be too slow for an event loop. Throws INVALID_ARGUMENT for an invalid request. */
     public LiveTailSubscription.RecordFormat recordFormat() {
         return new TailFormat(
                 LogQlQuery.parse(parameters.required("query")).pipeline(),

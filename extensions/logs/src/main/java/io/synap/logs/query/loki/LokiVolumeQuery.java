@@ -40,17 +40,20 @@ final class LokiVolumeQuery {
         };
     }
 
-    /** A stream counts for each of its names, or for its values of the targets, or else of the labels in the selector. */
+    /**
+     * Returns the groups that a stream counts towards: one per label name with aggregateBy=labels, otherwise one keyed
+     * by the target labels or, without those, the selector's labels.
+     */
     private List<Map<String, String>> groups(SortedMap<String, String> stream) {
         if (!stream.keySet().containsAll(targetLabels)) {
             return List.of();
         }
-        Map<String, String> kept = new TreeMap<>(stream);
+        Map<String, String> groupLabels = new TreeMap<>(stream);
         List<String> names = targetLabels.isEmpty() && !aggregatesByLabelName ? selectorLabels : targetLabels;
         if (!names.isEmpty()) {
-            kept.keySet().retainAll(names);
+            groupLabels.keySet().retainAll(names);
         }
-        return aggregatesByLabelName ? kept.keySet().stream().map(name -> Map.of(name, "")).toList() : List.of(kept);
+        return aggregatesByLabelName ? groupLabels.keySet().stream().map(name -> Map.of(name, "")).toList() : List.of(groupLabels);
     }
 
     private List<Map.Entry<Map<String, String>, Long>> largest() {
@@ -77,7 +80,7 @@ final class LokiVolumeQuery {
         LokiResultWriter.end(request, largest.size());
     }
 
-    /** A point has the bytes of the step that ends at its time. */
+    /** Writes the volume matrix. Each point holds the bytes of the step that ends at its time. */
     void writeRange() throws IOException {
         LogQlLineSource.Scan scan = request.scan();
         long step = request.parameters().step();

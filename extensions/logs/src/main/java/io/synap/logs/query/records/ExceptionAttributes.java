@@ -6,23 +6,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Finds the text of exceptions that OTLP, GELF, ECS and Loki's metadata send beside the line, so that searches see it. Stateless. */
+/**
+ * Finds exception text that OTLP, GELF, ECS and Loki metadata carry in attributes, so that it is searchable. Stateless.
+ */
 public final class ExceptionAttributes {
     private static final KeywordSet WORDS =
             new KeywordSet("exception exc error err stack traceback backtrace throwable thrown");
 
     private ExceptionAttributes() {}
 
-    /** The values of such attributes that the body does not contain, ordered by name. */
+    /** Returns the exception attribute values that the body does not contain, ordered by attribute name. */
     public static List<String> textsOf(ParsedLogEntry entry) {
-        Map<String, String> found = null;
+        Map<String, String> textsByName = null;
         for (Map.Entry<String, String> attribute : entry.fields().entrySet()) {
             if (isExceptionAttribute(attribute.getKey()) && !entry.body().contains(attribute.getValue())) {
-                found = found != null ? found : new TreeMap<>();
-                found.put(attribute.getKey(), attribute.getValue());
+                textsByName = textsByName != null ? textsByName : new TreeMap<>();
+                textsByName.put(attribute.getKey(), attribute.getValue());
             }
         }
-        return found == null ? List.of() : List.copyOf(found.values());
+        return textsByName == null ? List.of() : List.copyOf(textsByName.values());
     }
 
     /** The body, and each of {@link #textsOf} on a further line. */
@@ -31,7 +33,7 @@ public final class ExceptionAttributes {
         return texts.isEmpty() ? entry.body() : entry.body() + "\n" + String.join("\n", texts);
     }
 
-    /** Whether a word of the name does, as in exception.message, exc_info or StackTrace. */
+    /** Whether a word in the name denotes an exception, as in exception.message, exc_info or StackTrace. */
     private static boolean isExceptionAttribute(String name) {
         for (int from = 0, to = 1; to <= name.length(); to++) {
             if (to == name.length() || name.charAt(to) < 'a') {

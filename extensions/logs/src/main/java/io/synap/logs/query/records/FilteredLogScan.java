@@ -20,12 +20,12 @@ import java.util.function.Consumer;
  * Scans all records of a project that match some filters, for a calculation. Confined to one thread, which may wait.
  */
 public final class FilteredLogScan {
-    /** Is told how far a reading has come, and can end it. */
+    /** Receives a scan's progress and can cancel it. */
     public interface Progress {
         /** @param fraction from 0 to 1 */
         boolean shouldContinue(double fraction);
 
-        /** Ends a reading after this time, counted from this call. */
+        /** Cancels a scan once the timeout has elapsed, measured from this call. */
         static Progress within(Duration timeout) {
             long deadline = System.nanoTime() + timeout.toNanos();
             return fraction -> System.nanoTime() - deadline < 0;
@@ -49,7 +49,7 @@ public final class FilteredLogScan {
         patterns = new StoredPatternReader(rooms).loadLookup();
     }
 
-    /** Whether lines that arrived a while ago are no records yet. */
+    /** Whether any input has been waiting longer than {@link #LAG_MILLIS_MAX} to be processed. */
     public static boolean isIngestLagging(LogProjectStore store, String project) {
         return store.rooms(project).input().first(From.first()).stream()
                 .anyMatch(oldest -> store.nowMillis() - LogProjectRooms.receivedMillis(oldest) > LAG_MILLIS_MAX);
@@ -60,10 +60,10 @@ public final class FilteredLogScan {
     }
 
     /**
-     * Reads the records in the order of their receipt, which need not be that of their times. Each has the present id of its
-     * pattern. Records that arrive meanwhile are left out.
+     * Reads the records in ingestion order, which can differ from time order. Each record carries its pattern's current
+     * id. Records that arrive during the scan are excluded.
      *
-     * @return false if {@code progress} has ended the reading
+     * @return false if {@code progress} cancelled the scan
      */
     public boolean forEach(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
@@ -84,7 +84,10 @@ public final class FilteredLogScan {
         return true;
     }
 
-    /** The same from the last event to the first, so that a reading that is ended has the latest records. */
+    /**
+     * Like {@link #forEach}, but from the last event to the first, so that a cancelled scan has seen the latest
+     * records.
+     */
     public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
         long first = query.firstOffset(rooms, room);
@@ -107,7 +110,10 @@ public final class FilteredLogScan {
         return true;
     }
 
-    /** An upper bound, and at least 1. Offsets jump after a crash, so they alone give no count. */
+    /**
+     * An upper bound on the events from this offset, at least 1. Offsets jump after a crash, so their difference is not
+     * a count.
+     */
     private static long eventsFrom(long offset, RoomInfo room) {
         return Math.max(1, Math.min(room.length(), room.nextOffset() - offset));
     }

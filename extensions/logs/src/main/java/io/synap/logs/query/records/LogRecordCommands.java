@@ -37,7 +37,7 @@ public final class LogRecordCommands {
     }
 
     private LogRecordPager newPager(ExtensionRequest request) {
-        // A wrong filter is an error also if there is no record.
+        // Validate the filters even if there are no records.
         var _ = LogRecordQuery.filter(request.arguments());
         return new LogRecordPager(store, request, LogProjectRooms.RECORDS, project -> {
             LogRecordQuery query = new LogRecordQuery(store, project, request.arguments());

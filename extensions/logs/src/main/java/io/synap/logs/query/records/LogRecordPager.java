@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogRecordPager {
     /** A record of an event. */
     public interface Row {
-        /** Its position in the event. */
+        /** The record's index in its event. */
         int index();
 
         /** Whether it passes the filters. */
@@ -45,30 +45,30 @@ public final class LogRecordPager {
 
         ObjectNode json();
 
-        /** About the length of its texts. */
+        /** The approximate total length of the record's strings. */
         long chars();
     }
 
-    /** Gives those records of an event of one project that can pass the filters, in their order. */
+    /** Returns an event's candidate records for one project, in order. */
     public interface Reader {
         List<? extends Row> candidates(RoomEvent<byte[]> event);
     }
 
-    /** After each record of an event. */
+    /** A sentinel index that sorts after every record of an event. */
     private static final int END_INDEX = 1_000_000;
 
     /** After this time the page ends, and its cursor continues the search. */
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(2);
-    /** Without {@code count}, it examines this many records behind a full page to find the total. */
+    /** Without {@code count}, the most records examined past a full page to compute the total. */
     private static final int COUNTED_MAX = 2000;
-    /** A page of long records ends early. */
+    /** The page size limit in characters, which ends a page of long records early. */
     private static final long PAGE_CHARS_MAX = 2 << 20;
 
     private static final int READ_EVENTS = 16;
     private static final Pattern CURSOR =
             Pattern.compile("(asc|desc)\\.(\\d{1,18})\\.(\\d{1,18})\\.(\\d{1,9})\\.([A-Za-z0-9._-]{1,64})");
 
-    /** The place of a record: the stream id of its event, its project, and its index in the event. */
+    /** A record's position: its event's stream id, its project, and its index in the event. */
     private record Position(long millis, long sequence, String project, int index) {
         static final Comparator<Position> ASCENDING = Comparator.comparingLong(Position::millis)
                 .thenComparingLong(Position::sequence)
@@ -106,7 +106,7 @@ public final class LogRecordPager {
     private long pageChars;
     private long matches;
     private long examinedAfterPage;
-    /** The last record that the next page does not examine again. */
+    /** The position after which the next page resumes. */
     private @Nullable Position nextCursor;
 
     /** @param roomPrefix the name of a room without the id of its project */
@@ -216,7 +216,7 @@ public final class LogRecordPager {
         return true;
     }
 
-    /** Returns false if an earlier page has examined it. */
+    /** Advances the cursor. Returns false if an earlier page already covered this position. */
     private boolean visit(Position position) {
         if (after != null && order.compare(position, after) <= 0) {
             return false;
@@ -229,7 +229,7 @@ public final class LogRecordPager {
         return true;
     }
 
-    /** No events if the project has been removed meanwhile. */
+    /** Reads events; returns none if the project has since been removed. */
     private EventPage<byte[]> read(String project, From from, int events) {
         return new RoomHandle(store.client(), roomPrefix + project)
                 .readIfExists(new ReadOptions(from, events, Duration.ZERO, descending));

@@ -37,16 +37,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The filters of a request for the records of one project, and the JSON of a record. It knows the deleted files and the
- * merged patterns of the moment when it was made. Confined to one thread at a time, which may wait.
+ * A request's filters on one project's records, plus the JSON representation of a record. Deleted files and merged
+ * patterns are snapshotted at construction. Confined to one thread at a time; methods may block.
  */
 public final class LogRecordQuery {
-    /**
-     * A record with its place.
-     *
-     * @param batch the stream id of its event
-     * @param index its position in that event
-     */
+    /** A record with its location. @param batch the stream id of its event @param index its position in that event */
     public record Found(
             String project,
             String batch,
@@ -63,17 +58,20 @@ public final class LogRecordQuery {
             return stored.entry();
         }
 
-        /** The time of receipt, if the entry has no time. */
+        /** The entry's timestamp, or the receive time if it has none. */
         public long timeMillis() {
             return entry().timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry().timeNanos(), 1_000_000);
         }
 
-        /** An entry without a time has that of its receipt, and its index as nanoseconds, which keeps the order. */
+        /**
+         * The entry's timestamp. Without one, the receive time plus the record's index in nanoseconds, which preserves
+         * the order.
+         */
         public long timeNanos() {
             return entry().timeNanos() == 0 ? receivedMillis * 1_000_000 + index : entry().timeNanos();
         }
 
-        /** The labels of its stream, as Loki has them: few, and always {@code service_name}. Unmodifiable. */
+        /** The record's Loki stream labels, a small unmodifiable map that always includes {@code service_name}. */
         public SortedMap<String, String> labels() {
             return stored.sent().labelsOf(entry(), source);
         }
@@ -116,7 +114,7 @@ public final class LogRecordQuery {
 
     private static final Pattern PROJECT_FILTERS = Pattern.compile("project(__[a-z]+)?");
     private static final Pattern PATTERN_FILTERS = Pattern.compile("pattern_id(__eq|__ne|__in)?");
-    /** All patterns are read for each. */
+    /** The most pattern ids per query, because resolving each id can scan all patterns. */
     private static final int PATTERN_IDS_MAX = 16;
 
     private static final LogRecord BLANK = new LogRecord(ParsedLogEntry.unparsed(""), "", "");
@@ -128,11 +126,11 @@ public final class LogRecordQuery {
     private final long fromMillis;
     private final long toMillis;
     private final Set<String> hiddenSources;
-    /** The id in a filter, for each id that the records of that pattern can have. */
+    /** Maps every id that a requested pattern's records can carry to the id named in the filter. */
     private final Map<String, String> requestedPatternIds;
 
     /**
-     * @param arguments of a command; those that are no filters are ignored
+     * @param arguments the command's arguments; non-filter arguments are ignored
      * @throws SynapException INVALID_ARGUMENT
      */
     public LogRecordQuery(LogProjectStore store, String project, ObjectNode arguments) {
@@ -150,7 +148,7 @@ public final class LogRecordQuery {
         return fromMillis;
     }
 
-    /** Not included. */
+    /** The exclusive end of the time range. */
     public long toMillis() {
         return toMillis;
     }
@@ -169,12 +167,15 @@ public final class LogRecordQuery {
                 .orElse(room.firstOffset());
     }
 
-    /** Empty if a record may be far ahead of its receipt. */
+    /**
+     * Returns the earliest stream id that can hold matches; empty if a timestamp may be far ahead of its receive time.
+     */
     private Optional<String> firstStreamIdInRange(LogProjectRooms rooms) {
         if (fromMillis <= LogRecord.AHEAD_MILLIS_MAX) {
             return Optional.empty();
         }
-        // The input first: the problems of what leaves it meanwhile are in the checkpoint then.
+        // Read the input before the checkpoint, so that a batch committed in between appears in the checkpoint's
+        // problem counts.
         long oldestUnprocessedMillis = rooms.input()
                 .first(From.first())
                 .map(event -> StreamIds.millis(event.streamId()))
@@ -222,7 +223,7 @@ public final class LogRecordQuery {
         return project -> filter.test(new Found(project, "", 0, 0, "", "", BLANK));
     }
 
-    /** Checks the filters without waiting. */
+    /** Validates and compiles the filters without blocking. */
     public static Predicate<Found> filter(ObjectNode arguments) {
         ObjectNode times = SnakeCaseJson.object();
         if (arguments.has("from")) {
@@ -269,7 +270,9 @@ public final class LogRecordQuery {
         return records;
     }
 
-    /** Some of them, which takes less time than all. Each comes with the size of its JSON. */
+    /**
+     * Decodes only the records at these indexes, which is faster than decoding all. Each is passed with its JSON size.
+     */
     public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> consumer) {
         String source = RawLineBatch.sourceOf(event);
         long received = LogProjectRooms.receivedMillis(event);
@@ -280,10 +283,10 @@ public final class LogRecordQuery {
                         new Found(project, event.streamId(), index, received, source, record.patternId(), record), bytes));
     }
 
-    /** A text that is not known is null. */
+    /** Returns a record's JSON, with null for unknown string fields. */
     public static ObjectNode json(Found record) {
         ParsedLogEntry entry = record.entry();
-        // With capacity for all fields, so that the map does not grow for each record of an export.
+        // Presize the map, so that it is not resized for every exported record.
         ObjectNode json = new ObjectNode(SnakeCaseJson.MAPPER.getNodeFactory(), LinkedHashMap.newLinkedHashMap(18))
                 .put("id", record.id())
                 .put("project", record.project())
@@ -306,14 +309,14 @@ public final class LogRecordQuery {
         return json.set("attributes", attributes(record));
     }
 
-    /** Those of its JSON. */
+    /** Returns the {@code attributes} object of a record's JSON. */
     public static ObjectNode attributes(Found record) {
         ObjectNode attributes = SnakeCaseJson.object();
         record.entry().fields().forEach(attributes::put);
         return attributes.put(LogRecord.TEMPLATE, record.stored().template());
     }
 
-    /** About the size of its JSON. */
+    /** The approximate size of an entry's JSON. */
     public static long chars(ParsedLogEntry entry) {
         // The template is about as long as the message.
         return entry.body().length()

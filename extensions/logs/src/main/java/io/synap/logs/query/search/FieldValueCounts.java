@@ -14,15 +14,15 @@ import java.util.function.UnaryOperator;
 
 /** Counts records by field value and by time step. Confined to one thread. */
 final class FieldValueCounts {
-    /** Longer values are cut, and count as one. */
+    /** Longer values are truncated, and are grouped by the truncated text. */
     private static final int VALUE_CHARS_MAX = 256;
 
-    /** Of all values together, because they are on the heap. */
+    /** The limit on the total length of all values, which bounds the heap. */
     private static final int CHARS_MAX = 4_000_000;
 
     /** The records with one value. */
     final class Group implements LogIndexSearch.Counter {
-        /** Empty for those without a value. */
+        /** The field value; empty for records without one. */
         final String value;
 
         final int[] counts = new int[steps.count()];
@@ -63,9 +63,9 @@ final class FieldValueCounts {
     }
 
     /**
-     * The groups, the largest first. Patterns have their present ids.
+     * Returns the groups, largest first. Pattern ids are resolved to their current ids.
      *
-     * @throws SynapException INVALID_ARGUMENT if there are too many
+     * @throws SynapException INVALID_ARGUMENT if there are too many groups
      */
     List<Group> count(LogIndexSearch search, LogProjectRooms rooms) {
         UnaryOperator<String> normalizer = field.equals("pattern_id")

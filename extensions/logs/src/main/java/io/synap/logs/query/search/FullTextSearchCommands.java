@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Searches the records of a project, and counts them by time and by value. Thread-safe. */
 public final class FullTextSearchCommands {
-    /** Each has a count for each step. */
+    /** The most distinct values per histogram. Each value needs one count per step. */
     private static final int HISTOGRAM_VALUES_MAX = 1000;
 
     private static final int VALUES_MAX = 50_000;
@@ -103,7 +103,7 @@ public final class FullTextSearchCommands {
         }
     }
 
-    /** The range of last_ms lasts until the present, unless its empty steps would exceed the limit. */
+    /** Extends a last_ms range to the current time, unless the empty steps would exceed the step limit. */
     private long lastNanos(ExtensionRequest request, LogIndexSearch.Span span, long widthMillis) {
         if (!request.has(LAST_MS) || request.has(TO) || span.lastNanos() < span.firstNanos()) {
             return span.lastNanos();

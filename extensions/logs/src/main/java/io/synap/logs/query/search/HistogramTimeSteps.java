@@ -23,10 +23,10 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
             .toList();
 
     /**
-     * The steps that cover two times and all between them.
+     * Returns the steps that cover an inclusive time range.
      *
-     * @param widthMillis 0 for a round one that gives at most 100 steps
-     * @throws SynapException INVALID_ARGUMENT if they are too many
+     * @param widthMillis 0 to choose a round width that yields at most 100 steps
+     * @throws SynapException INVALID_ARGUMENT if there are too many steps
      */
     static HistogramTimeSteps over(long firstNanos, long lastNanos, long widthMillis) {
         long first = Math.floorDiv(firstNanos, NANOS_PER_MILLI);
@@ -46,7 +46,7 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
         return ROUND_WIDTHS.stream().filter(width -> width >= widthMin).findFirst().orElse(Math.ceilDiv(widthMin, day) * day);
     }
 
-    /** A time outside the steps gives an index outside them. */
+    /** Returns the step index, which is out of bounds for a time outside the range. */
     long indexOf(long timeNanos) {
         return Math.floorDiv(Math.floorDiv(timeNanos, NANOS_PER_MILLI) - startMillis, widthMillis);
     }

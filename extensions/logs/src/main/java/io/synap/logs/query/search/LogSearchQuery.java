@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request's search query, in any mode. Immutable.
  *
- * @param patterns those that were found by semantic search, the best first; null in the mode {@code text}
- * @param isTimedOut whether the time has ended before all patterns were searched
+ * @param patterns the semantic search matches, best first; null in {@code text} mode
+ * @param isTimedOut whether the semantic search timed out
  */
 record LogSearchQuery(
         LogSearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isTimedOut) {
@@ -53,16 +53,16 @@ record LogSearchQuery(
         if (text.isBlank()) {
             throw ExtensionRequest.invalid("the mode " + mode + " needs a question in q");
         }
-        SemanticPatternSearch.Result found = finder.apply(text, patternsMax);
+        SemanticPatternSearch.Result semanticResult = finder.apply(text, patternsMax);
         List<String> ids =
-                found.matches().stream().map(SemanticPatternSearch.Match::id).toList();
+                semanticResult.matches().stream().map(SemanticPatternSearch.Match::id).toList();
         return new LogSearchQuery(
                 LogSearchCriteria.of(store, request.project(), arguments, mode.equals("both"), ids),
-                found.matches(),
-                found.timedOut());
+                semanticResult.matches(),
+                semanticResult.timedOut());
     }
 
-    /** Adds what every answer says about itself. */
+    /** Adds the metadata common to all search responses. */
     ObjectNode addMetadata(LogIndexSearch search, ObjectNode json) {
         json.put("timed_out", isTimedOut || search.isTimedOut()).put("partial", isTimedOut || search.isPartial());
         json.set("index", search.lag().json());

@@ -24,9 +24,9 @@ import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Set;
 
-/** Searches that a project keeps under a name. They are items of the metadata store. Thread-safe. */
+/** The commands for a project's saved searches, which live in the metadata store. Thread-safe. */
 public final class SavedSearches {
-    /** @param query arguments of a search. Nobody changes it */
+    /** @param query the search arguments; must not be modified */
     record SavedSearch(
             String project,
             String id,
@@ -109,7 +109,7 @@ public final class SavedSearches {
         return ExtensionReply.of(saved);
     }
 
-    /** Refuses what a search would refuse. */
+    /** Validates the query as a search would, and returns a copy. */
     private ObjectNode checkedQuery(ExtensionRequest request) {
         if (!(request.arguments().get(QUERY.name()) instanceof ObjectNode query)
                 || SnakeCaseJson.write(query).length > QUERY_BYTES_MAX) {
@@ -145,7 +145,7 @@ public final class SavedSearches {
         return ExtensionReply.deleted(saved.id());
     }
 
-    /** A range in the request replaces the saved one. */
+    /** Runs a saved search. A time range in the request overrides the saved one. */
     private ExtensionReply run(ExtensionRequest request) {
         ObjectNode arguments = find(request).query().deepCopy();
         if (request.has(FROM) || request.has(TO) || request.has(LAST_MS)) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One page of search results, in time order. Confined to one thread. */
 final class SearchResultPage {
-    /** A page of long records ends early. */
+    /** The page size limit in characters, which ends a page of long records early. */
     private static final long CHARS_MAX = 2 << 20;
 
     private static final Pattern CURSOR = Pattern.compile("(asc|desc)_(-?\\d{1,19})_(\\d{1,18})");

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A bounded cache of pattern embeddings, by project and text. Thread-safe.
  *
- * <p>A project evicts the projects that were searched longest ago, but never its own vectors: a search reads all its
- * patterns, so it would evict each vector before the next use.
+ * <p>Whole projects are evicted in LRU order, but a project never evicts its own vectors: each search scans all its
+ * patterns, so that would thrash the cache.
  */
 final class EmbeddingCache {
     private static final class Entry {
@@ -27,7 +27,7 @@ final class EmbeddingCache {
         }
     }
 
-    /** The entry, its key, its place in the table and the header of its array. */
+    /** The estimated heap size of an entry, its key, its table slot and its array header. */
     private static final int ENTRY_BYTES = 88;
 
     private final long bytesMax;
@@ -39,7 +39,7 @@ final class EmbeddingCache {
         this.bytesMax = bytesMax;
     }
 
-    /** FNV-1a, mixed so that the high bits are good too. */
+    /** FNV-1a with a final mix that improves the high bits. */
     static long hash(String text) {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < text.length(); i++) {
@@ -48,7 +48,7 @@ final class EmbeddingCache {
         return (hash ^ hash >>> 32) * 0x9e3779b97f4a7c15L;
     }
 
-    /** Begins a reading of all patterns of a project, and returns its number for {@link #keepUsedSince}. */
+    /** Starts a scan of a project's patterns, and returns its round number for {@link #keepUsedSince}. */
     synchronized long nextRound() {
         return ++round;
     }
@@ -62,7 +62,7 @@ final class EmbeddingCache {
         return entry.vector;
     }
 
-    /** Returns false if the project's own vectors leave no capacity for it. */
+    /** Caches a vector. Returns false if the project's own vectors already fill the cache. */
     synchronized boolean put(String project, String text, byte[] vector) {
         Entry entry = new Entry(vector, round);
         for (Iterator<Map.Entry<String, Map<Long, Entry>>> oldest =

@@ -19,10 +19,10 @@ final class EmbeddingEncoderLoader {
     private EmbeddingEncoderLoader() {}
 
     /**
-     * The encoder that the jars of a folder provide. They have a class loader of their own, so the server's class path and its
-     * start-up cache stay as they are.
+     * Loads the encoder from the jars in a folder. A separate class loader leaves the server's class path and startup
+     * cache unchanged.
      *
-     * @param folder empty for the built-in encoder, which also replaces one that cannot be loaded
+     * @param folder empty for the built-in encoder, which is also the fallback if loading fails
      */
     static Encoder load(String folder) {
         if (folder.isEmpty()) {
@@ -33,11 +33,11 @@ final class EmbeddingEncoderLoader {
             for (Path jar : files) {
                 jars.add(jar.toUri().toURL());
             }
-            // It stays open, because Java cannot unload the native library of a model.
+            // The loader is never closed, because Java cannot unload a model's native library.
             ClassLoader loader = new URLClassLoader(jars.toArray(URL[]::new), Encoder.class.getClassLoader()) {
                 @Override
                 public Enumeration<URL> getResources(String name) throws IOException {
-                    // Only the services of these jars count.
+                    // Look up service providers only in these jars, not in the parent loader.
                     return findResources(name);
                 }
             };

@@ -12,21 +12,25 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ranks patterns for one query by BM25 and by similarity, and fuses the two ranks. It sees each pattern once and keeps
- * only the best. Confined to one thread.
+ * Ranks patterns for one query by BM25 and by vector similarity, and combines the rankings with reciprocal rank fusion
+ * (Cormack et al., 2009). It makes one pass and retains only the top candidates. Confined to one thread.
  */
 final class HybridRanker {
-    /** @param matches how well it has each term of the query */
+    /** @param matches the match strength for each query term */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Candidate(
             PatternSummary pattern, double[] matches, long terms, double similarity, boolean hasVector) {}
 
-    /** Of each of the two rankings. */
+    /** The length of each of the two rankings. */
     static final int RANKS_MAX = (int) LogPatternDescriptors.PATTERN_LIMIT.max();
 
+    /** BM25's term frequency saturation parameter. */
     private static final double K1 = 1.2;
 
-    /** Lower than the usual 0.75, with which a template of one word beats one that has most of the query. */
+    /**
+     * BM25's length normalization. With the usual 0.75, a one-word template outranks one that matches most of the
+     * query.
+     */
     private static final double B = 0.2;
 
     /** The usual constant of reciprocal rank fusion. */
@@ -53,22 +57,22 @@ final class HybridRanker {
         terms += termCount;
         candidates.put(pattern.id(), new Candidate(pattern, matches, termCount, similarity, hasVector));
         if (candidates.size() > 10 * RANKS_MAX) {
-            // The weights of the terms are those of the patterns so far, which is a sample of thousands.
-            List<Candidate> kept = new ArrayList<>(best(this::bm25));
-            kept.addAll(best(Candidate::similarity));
+            // Prune with the IDF weights of the patterns seen so far, which are a large enough sample.
+            List<Candidate> topCandidates = new ArrayList<>(best(this::bm25));
+            topCandidates.addAll(best(Candidate::similarity));
             candidates.clear();
-            kept.forEach(candidate -> candidates.put(candidate.pattern().id(), candidate));
+            topCandidates.forEach(candidate -> candidates.put(candidate.pattern().id(), candidate));
         }
     }
 
     List<SemanticPatternSearch.Match> matches(int limit) {
-        Map<String, Integer> byWords = ranks(this::bm25);
-        Map<String, Integer> byMeaning = ranks(Candidate::similarity);
+        Map<String, Integer> bm25Ranks = ranks(this::bm25);
+        Map<String, Integer> vectorRanks = ranks(Candidate::similarity);
         return candidates.values().stream()
                 .map(candidate -> {
-                    Integer wordsRank = byWords.get(candidate.pattern().id());
-                    Integer meaningRank = byMeaning.get(candidate.pattern().id());
-                    // A missing vector says nothing against a pattern.
+                    Integer wordsRank = bm25Ranks.get(candidate.pattern().id());
+                    Integer meaningRank = vectorRanks.get(candidate.pattern().id());
+                    // Do not penalize a pattern for a missing vector.
                     double score = reciprocalRank(wordsRank) + reciprocalRank(candidate.hasVector() ? meaningRank : wordsRank);
                     return new SemanticPatternSearch.Match(candidate.pattern(), score, wordsRank, meaningRank, candidate.similarity());
                 })
@@ -81,7 +85,7 @@ final class HybridRanker {
                 .toList();
     }
 
-    /** One half for the first. */
+    /** The reciprocal rank score, scaled so that rank 1 gives 0.5. */
     private static double reciprocalRank(@Nullable Integer rank) {
         return rank == null ? 0 : 0.5 * (FUSION_OFFSET + 1) / (FUSION_OFFSET + rank);
     }
@@ -92,7 +96,7 @@ final class HybridRanker {
         return ranks;
     }
 
-    /** Of equal ones, the more frequent comes first. */
+    /** Returns the top candidates by score. The more frequent pattern wins a tie. */
     private List<Candidate> best(ToDoubleFunction<Candidate> score) {
         record Scored(Candidate candidate, double score) {}
         return candidates.values().stream()
@@ -107,7 +111,7 @@ final class HybridRanker {
                 .toList();
     }
 
-    /** A term counts once, because a template repeats a word only by chance. */
+    /** BM25 with term frequency capped at 1, because repeated words in a template are incidental. */
     private double bm25(Candidate candidate) {
         double sum = 0;
         for (int i = 0; i < patternsWithTerm.length; i++) {

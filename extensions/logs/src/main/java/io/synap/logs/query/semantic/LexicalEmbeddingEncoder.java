@@ -7,20 +7,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The built-in encoder. The dimensions of a vector are the stems of the text, their runs of four letters, and the groups of the
- * {@link SynonymVocabulary} that they belong to. Stateless.
+ * The built-in encoder. It builds sparse vectors by feature hashing of word stems, their character 4-grams, and their
+ * {@link SynonymVocabulary} groups. Stateless.
  *
- * <p>A vector has four bytes for each dimension that is not zero, in ascending order: three of a hash and one of the value.
+ * <p>Each non-zero dimension takes four bytes, three for the hash and one for the value, in ascending hash order.
  */
 public final class LexicalEmbeddingEncoder implements Encoder {
     private static final double STEM_WEIGHT = 0.6;
 
-    /** Of all runs of a stem together. They find misspelt, shortened and joined words. */
+    /** The combined weight of a stem's n-grams, which match misspelt, abbreviated and compound words. */
     private static final double NGRAMS_WEIGHT = 0.6;
 
     /**
-     * Each text counts as if it had about eight more words that no other has. Else the shortest would be similar to
-     * most queries.
+     * Added to the squared norm, as if each text had about eight extra unique words. Otherwise the shortest texts would
+     * be similar to most queries.
      */
     private static final double NORM_PADDING = 15;
 
@@ -43,7 +43,7 @@ public final class LexicalEmbeddingEncoder implements Encoder {
         List<String> stems = WordStemmer.stems(text);
         stems.forEach(stem -> addStem(values, stem));
         for (SynonymVocabulary.Occurrence occurrence : SynonymVocabulary.ENGLISH.occurrences(stems)) {
-            // A word with many meanings says less about each.
+            // A word in many synonym groups gets less weight in each.
             add(values, occurrence.group().name(), occurrence.group().weight() / Math.sqrt(Math.sqrt(occurrence.groupCount())));
         }
         double length = Math.sqrt(NORM_PADDING

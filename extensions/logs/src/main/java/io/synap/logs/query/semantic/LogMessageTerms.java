@@ -10,20 +10,20 @@ public final class LogMessageTerms {
     /**
      * The term overlap with another text, from 0 to 1.
      *
-     * @param literal by the same words
-     * @param similar also by synonyms and parts of words
+     * @param literal counting identical stems only
+     * @param similar also counting synonyms and partial words
      */
     public record Overlap(double literal, double similar) {}
 
     private static final Pattern SEPARATORS = Pattern.compile("[\\s=,;:()\\[\\]{}\"]+");
     private static final Pattern VALUE = Pattern.compile("[\\d/\\\\@]");
-    /** Such as ORA-00060, a status of HTTP, or the name of an exception. */
+    /** Matches error codes such as ORA-00060, HTTP statuses and exception names. */
     private static final Pattern CODE =
             Pattern.compile("[A-Z]+-?\\d{3,6}\\.?|[45]\\d\\d\\.?|[\\w.$]+(Exception|Error)");
 
-    /** Of a word such as "error", which says little about the subject. */
+    /** The weight of a generic word such as "error". */
     private static final double GENERAL_WEIGHT = 0.3;
-    /** Counts as a word that no text has. Else one general word could be a whole match. */
+    /** A smoothing weight that nothing matches. Otherwise one generic word could be a perfect match. */
     private static final double PADDING = 0.5;
 
     private final String plain;
@@ -49,7 +49,7 @@ public final class LogMessageTerms {
         return plain;
     }
 
-    /** The number of its different words, without those such as "the" and "error". */
+    /** The number of distinct terms, excluding stop words and generic words such as "error". */
     public int size() {
         return (int) query.terms().stream()
                 .filter(term -> !SynonymVocabulary.ENGLISH.isGeneral(term))
@@ -70,7 +70,7 @@ public final class LogMessageTerms {
         return new Overlap(literal / totalWeight, similar / totalWeight);
     }
 
-    /** Its words that the other one has too. */
+    /** Returns the words that also occur in the other text. */
     public List<String> sharedWith(LogMessageTerms other) {
         List<String> sharedTerms = new ArrayList<>(query.terms());
         sharedTerms.retainAll(other.stems);

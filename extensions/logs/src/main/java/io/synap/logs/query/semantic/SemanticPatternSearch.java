@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Semantic search over a project's patterns. A node has one. It loads and starts nothing before the first query.
- * Thread-safe; its methods wait.
+ * Semantic search over a project's patterns, with one instance per node. The encoder is loaded on first use.
+ * Thread-safe; methods block.
  */
 public final class SemanticPatternSearch implements AutoCloseable {
     /**
-     * @param score 1 for a pattern that is the first by its words and by its meaning
-     * @param wordsRank by BM25 with synonyms, from 1; null if it is not among the best
-     * @param meaningRank by similarity, in the same way
+     * @param score the fused score; 1 if the pattern is first in both rankings
+     * @param wordsRank the 1-based rank by BM25 with synonyms; null if outside the top ranks
+     * @param meaningRank the 1-based rank by vector similarity; null if outside the top ranks
      */
     public record Match(
             PatternSummary pattern,
@@ -38,11 +38,11 @@ public final class SemanticPatternSearch implements AutoCloseable {
     }
 
     /**
-     * @param matches the best first
-     * @param encoder the name of the one that has made the vectors
-     * @param patterns how many were searched
-     * @param patternsWithoutVector how many of them could only be found by their words
-     * @param timedOut whether the time has ended before all patterns were searched
+     * @param matches best first
+     * @param encoder the name of the embedding encoder
+     * @param patterns the number of patterns searched
+     * @param patternsWithoutVector how many of them were ranked by keywords only
+     * @param timedOut whether the search timed out before covering all patterns
      */
     public record Result(
             List<Match> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {
@@ -52,10 +52,10 @@ public final class SemanticPatternSearch implements AutoCloseable {
     public static final int LIMIT_MAX = HybridRanker.RANKS_MAX;
     private static final int QUERY_CHARS_MAX = 1000;
 
-    /** The rest of a template is not searched. */
+    /** The length of the template prefix that is searched. */
     private static final int TEXT_CHARS_MAX = 1000;
 
-    /** A search's time budget for embedding. A thread makes the others afterwards. */
+    /** A search's time budget for embedding. A background thread computes the remaining vectors. */
     private static final Duration ENCODING_BUDGET = Duration.ofSeconds(2);
 
     private final Function<String, Stream<PatternSummary>> patterns;
@@ -66,7 +66,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
     private final AtomicBoolean isFilling = new AtomicBoolean();
     private volatile boolean isClosed;
     private @Nullable Encoder loadedEncoder;
-    /** They can be made again, so they give way if other work needs the heap. */
+    /** A soft reference, because the vectors can be recomputed after memory pressure. */
     private SoftReference<EmbeddingCache> cacheReference = new SoftReference<>(null);
 
     public SemanticPatternSearch(LogProjectStore store) {
@@ -156,12 +156,12 @@ public final class SemanticPatternSearch implements AutoCloseable {
         return plain(text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX)));
     }
 
-    /** Variables and punctuation would make all templates similar. */
+    /** Reduces text to its words, because placeholders and punctuation would make all templates similar. */
     private static String plain(String text) {
         return String.join(" ", WordStemmer.split(text));
     }
 
-    /** Makes the missing vectors of a project, as far as they fit. */
+    /** Computes a project's missing vectors until the cache is full. */
     private void fill(String project, Encoder encoder, EmbeddingCache embeddingCache) {
         try {
             for (Iterator<PatternSummary> iterator = searchablePatterns(project); !isClosed && iterator.hasNext(); ) {

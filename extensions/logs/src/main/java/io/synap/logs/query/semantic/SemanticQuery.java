@@ -7,22 +7,22 @@ import java.util.Map;
 
 /** A query's terms and their synonyms. Immutable. */
 final class SemanticQuery {
-    /** A phrase that counts as a part of an occurrence of a term. */
+    /** A phrase that counts as a weighted match of a query term. */
     private record Synonym(List<String> stems, int term, double weight) {}
 
     private static final double SYNONYM_WEIGHT = 0.7;
 
-    /** Of a term that is the start or the end of a word, as in "usbcore". */
+    /** The weight of a prefix or suffix match, such as "usb" in "usbcore". */
     private static final double PART_WEIGHT = 0.5;
 
     private static final int PART_CHARS_MIN = 3;
 
-    /** Further ones count only for the vector. */
+    /** The most terms used for keyword matching. Further terms affect only the vector. */
     private static final int TERMS_MAX = 32;
 
     private final List<String> terms;
 
-    /** By their first stem. */
+    /** The synonym phrases, keyed by their first stem. */
     private final Map<String, List<Synonym>> synonyms = new HashMap<>();
 
     SemanticQuery(String text) {
@@ -55,7 +55,7 @@ final class SemanticQuery {
         return terms.size();
     }
 
-    /** For each term, how well a text has it: from 0 to 1. */
+    /** Returns each term's match strength in a text, from 0 to 1. */
     double[] matches(List<String> stems) {
         double[] matches = new double[terms.size()];
         for (int position = 0; position < stems.size(); position++) {

@@ -38,11 +38,11 @@ public final class SemanticSearchCommands {
 
     private ExtensionReply find(ExtensionRequest request) {
         int limit = (int) request.integer(PATTERN_LIMIT, 10);
-        SemanticPatternSearch.Result found = search.find(request.project(), request.text(QUESTION), limit);
+        SemanticPatternSearch.Result result = search.find(request.project(), request.text(QUESTION), limit);
         List<Row> rows =
-                found.matches().stream().map(SemanticSearchCommands::row).toList();
+                result.matches().stream().map(SemanticSearchCommands::row).toList();
         return ExtensionReply.of(
-                new Response(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
+                new Response(rows, result.encoder(), result.patterns(), result.patternsWithoutVector(), result.timedOut()));
     }
 
     private static Row row(SemanticPatternSearch.Match match) {

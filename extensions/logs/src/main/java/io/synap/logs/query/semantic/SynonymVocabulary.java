@@ -8,12 +8,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The words of operators, from the resource {@code vocabulary.txt}, which explains its format. Immutable. */
+/**
+ * Synonym groups and stop words for operations terms, loaded from {@code vocabulary.txt}, which documents its format.
+ * Immutable.
+ */
 final class SynonymVocabulary {
     /** @param name unique, and unlike any stem */
     record Group(String name, double weight, List<List<String>> phrases) {}
 
-    /** A phrase of a text that belongs to a group, and to so many in all. */
+    /**
+     * A phrase in a text that belongs to a synonym group.
+     *
+     * @param groupCount the number of groups that contain the phrase
+     */
     record Occurrence(List<String> stems, Group group, int groupCount) {}
 
     static final SynonymVocabulary ENGLISH = new SynonymVocabulary();
@@ -45,7 +52,7 @@ final class SynonymVocabulary {
         }
     }
 
-    /** False for words such as "the". */
+    /** Returns false for stop words such as "the". */
     boolean isSignificant(String stem) {
         return !stopWords.contains(stem);
     }

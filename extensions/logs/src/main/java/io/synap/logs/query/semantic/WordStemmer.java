@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /** Splits texts into words, and finds the stems of English words. Stateless. */
 final class WordStemmer {
-    /** The first one that fits is removed. */
+    /** The suffixes to strip. Only the first match is removed. */
     private static final List<String> SUFFIXES = List.of(
             "ization", "ation", "ating", "ated", "ate", "izing", "ized", "ize", "ment", "ion", "ing", "ure", "ed");
 
@@ -14,7 +14,10 @@ final class WordStemmer {
 
     private WordStemmer() {}
 
-    /** Runs of letters or of digits. A name such as {@code IOException} has two words. They keep their case. */
+    /**
+     * Splits text into runs of letters or digits, preserving case. A camel-case name such as {@code IOException} yields
+     * two words.
+     */
     static List<String> split(String text) {
         List<String> words = new ArrayList<>();
         String plain = text.replace("n't", " not").replace("n’t", " not");
@@ -46,7 +49,7 @@ final class WordStemmer {
         return split(text).stream().map(WordStemmer::stem).toList();
     }
 
-    /** In lower case. It need not be a word: "deleted" and "deletion" give "delet". */
+    /** Returns the lower-case stem, which need not be a word: "deleted" and "deletion" both give "delet". */
     static String stem(String word) {
         String stem = word.toLowerCase(Locale.ROOT);
         if (stem.length() <= STEM_CHARS_MIN) {

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The last records before the start of a tail. It reads the room backwards from there, so no record is missing or repeated. It
- * works in steps, between which other tails have their turn. Confined to the thread of {@link LiveTailService}.
+ * Collects the last records before a tail's start. It reads the room backwards from the start cursor, so no record is
+ * missed or repeated, and yields to other tails between steps. Confined to the {@link LiveTailService} thread.
  */
 final class LiveTailBackfill {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -23,11 +23,11 @@ final class LiveTailBackfill {
     private final LiveTailSubscription.RecordFormat format;
     private final LiveTailCursor start;
     private final long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    /** The latest first. */
+    /** The collected updates, newest first. */
     private final List<LiveTailSubscription.Update> updates = new ArrayList<>();
 
     private long offset;
-    /** The records of the event at the offset from this index on are done. */
+    /** In the event at {@code offset}, records from this index on are already processed. */
     private int processedFromIndex = Integer.MAX_VALUE;
 
     private long bytes;
@@ -42,9 +42,9 @@ final class LiveTailBackfill {
     }
 
     /**
-     * Returns whether a further step must follow. If time or heap end the search, the updates start with a gap.
+     * Returns whether another step is needed. If a time or heap limit stops the backfill, the updates start with a gap.
      *
-     * @param isBudgetExhausted whether the tails hold as much as they may
+     * @param isBudgetExhausted whether the shared buffer budget of all tails is used up
      */
     boolean step(boolean isBudgetExhausted) {
         if (offset < rooms.records().info().firstOffset()) {
@@ -84,7 +84,7 @@ final class LiveTailBackfill {
         }
     }
 
-    /** Adds the gap if it is. */
+    /** Returns whether a limit is exceeded, and adds a gap marker if so. */
     private boolean stopIfOverLimit(boolean isBudgetExhausted) {
         boolean isOverLimit =
                 bytes > (isBudgetExhausted ? LiveTailService.GUARANTEED_BYTES : BYTES_MAX) || System.nanoTime() - deadline > 0;
@@ -98,7 +98,7 @@ final class LiveTailBackfill {
         return bytes;
     }
 
-    /** In the order of their receipt. */
+    /** Returns the updates in ingestion order. */
     List<LiveTailSubscription.Update> updates() {
         return updates.reversed();
     }

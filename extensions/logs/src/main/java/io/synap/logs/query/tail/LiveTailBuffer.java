@@ -11,16 +11,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that wait to be decoded for a tail: one large batch, or many small ones. It closes itself if it gets a large one
- * while all buffers together are full; its tail then reads that batch again later. Thread-safe.
+ * Buffers a tail's undecoded events: one large batch or many small ones. If a large batch arrives while the shared
+ * limit is reached, the buffer closes itself and the tail rereads that batch later. Thread-safe.
  */
 final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
     private static final int BYTES_MAX = 32 << 10;
 
-    /** About the heap of an item without its data. */
+    /** The estimated heap overhead of an item, excluding its data. */
     private static final int ITEM_BYTES = 1 << 10;
 
-    /** Of all buffers. */
+    /** The limit shared by all buffers. */
     static final int TOTAL_BYTES_MAX = 8 << 20;
 
     private final AtomicLong totalBytes;
@@ -32,7 +32,7 @@ final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
     private boolean requested;
     private boolean closed;
 
-    /** @param onNonEmpty is called when it stops being empty; neither callback may wait */
+    /** @param onNonEmpty called when the buffer becomes non-empty; neither callback may block */
     LiveTailBuffer(AtomicLong totalBytes, Runnable onNonEmpty, Consumer<Throwable> onEnd) {
         this.totalBytes = totalBytes;
         this.onNonEmpty = onNonEmpty;

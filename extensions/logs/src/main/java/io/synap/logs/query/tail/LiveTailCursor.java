@@ -6,11 +6,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The position of the next record of a tail. Immutable.
+ * The position of a tail's next record. Immutable.
  *
- * @param epoch of the room with the records
- * @param offset of an event in that room
- * @param index of the record in that event
+ * @param epoch the epoch of the records room
+ * @param offset the event's offset in that room
+ * @param index the record's index in that event
  */
 public record LiveTailCursor(long epoch, long offset, int index) {
     private static final Pattern SYNTAX = Pattern.compile("([1-9]\\d{0,17})-(\\d{1,18})-(\\d{1,9})");
@@ -19,7 +19,7 @@ public record LiveTailCursor(long epoch, long offset, int index) {
     public static LiveTailCursor parse(String text) {
         Matcher parts = SYNTAX.matcher(text);
         if (!parts.matches()) {
-            throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is not that of an event of a live tail");
+            throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is not a live tail cursor");
         }
         return new LiveTailCursor(
                 Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)), Integer.parseInt(parts.group(3)));
@@ -29,7 +29,7 @@ public record LiveTailCursor(long epoch, long offset, int index) {
         return epoch + "-" + offset + "-" + index;
     }
 
-    /** The cursor of the room after which the event of this record follows. */
+    /** Returns the room cursor just before this record's event. */
     public String roomCursor() {
         return epoch + "-" + (offset - 1);
     }

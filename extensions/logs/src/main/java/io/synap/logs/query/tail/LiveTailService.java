@@ -15,17 +15,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The live tails of a server. One thread decodes and filters for all of them, so they cannot take more than one core. It exists
- * only while there are tails. Thread-safe; no public method waits.
+ * Runs a server's live tails. One thread decodes and filters for all of them, which caps their CPU use at one core; the
+ * thread exists only while there are tails. Thread-safe; public methods do not block.
  */
 public final class LiveTailService implements AutoCloseable {
-    /** Each holds an {@link LiveTailBuffer}. */
+    /** The most concurrent tails. Each holds a {@link LiveTailBuffer}. */
     public static final int TAILS_MAX = 1000;
 
-    /** The decoded records that all tails together hold for their clients. */
+    /** The limit on decoded records that all tails hold for their clients. */
     static final int HELD_BYTES_MAX = 16 << 20;
 
-    /** A tail's guaranteed buffer beyond that, so slow clients do not block the others. */
+    /**
+     * The bytes that each tail may hold even when {@link #HELD_BYTES_MAX} is reached, so that slow clients do not block
+     * others.
+     */
     static final int GUARANTEED_BYTES = 16 << 10;
 
     /** The total buffered bytes. */
@@ -39,7 +42,7 @@ public final class LiveTailService implements AutoCloseable {
     /** Confined to the thread. */
     private long heldBytes;
 
-    /** @param store may wait; only the thread of the tails calls it */
+    /** @param store may block; called only on the tail thread */
     public LiveTailService(Supplier<LogProjectStore> store) {
         this.store = store;
         executor.setRemoveOnCancelPolicy(true);

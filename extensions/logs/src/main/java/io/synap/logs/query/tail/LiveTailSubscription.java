@@ -25,16 +25,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The records of a project that pass a filter, from a position on. It reads only when its client asks for more, so the records for
- * a slow client stay in the room. Its public methods are thread-safe and do not wait; its state is confined to the thread of {@link LiveTailService}.
+ * A live tail of a project's matching records from a cursor on. Reading is demand-driven, so a slow client's records
+ * stay in the room (backpressure). Public methods are thread-safe and non-blocking; state is confined to the
+ * {@link LiveTailService} thread.
  */
 public final class LiveTailSubscription {
     private static final Logger LOG = LoggerFactory.getLogger(LiveTailSubscription.class);
 
-    /** A soft delete does not change the room. */
+    /** How often the project is polled for deletion, because a soft delete does not change the room. */
     static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-    /** After this time the other tails have their turn. A query can take long for each record. */
+    /** The time after which a tail yields to the others. A query can be slow for every record. */
     static final Duration TIME_SLICE = Duration.ofMillis(50);
 
     /**
@@ -46,12 +47,12 @@ public final class LiveTailSubscription {
     @SuppressWarnings("ArrayRecordComponent") // Updates are sent, not compared.
     public record Update(LiveTailCursor cursor, byte @Nullable [] json) {}
 
-    /** Is called on the thread of all tails, so it must not wait. */
+    /** Callbacks run on the shared tail thread and must not block. */
     public interface Listener {
-        /** At least one, once for each call of {@link LiveTailSubscription#next}. */
+        /** Delivers a non-empty list, once per call of {@link LiveTailSubscription#next}. */
         void updates(List<Update> updates);
 
-        /** Nothing follows. */
+        /** Signals that the tail has ended. No further callbacks follow. */
         void ended(SynapException reason);
     }
 
@@ -60,7 +61,7 @@ public final class LiveTailSubscription {
         /** The JSON of {@link LogRecordQuery}, and no records from before the start. */
         RecordFormat RECORDS = record -> SnakeCaseJson.write(LogRecordQuery.json(record));
 
-        /** Null to leave the record out. */
+        /** Serializes a record, or returns null to skip it. */
         byte @Nullable [] json(LogRecordQuery.Found record);
 
         /** The maximum number of records to backfill. */
@@ -68,7 +69,7 @@ public final class LiveTailSubscription {
             return 0;
         }
 
-        /** Those records have this time at least, and were received since then. */
+        /** The lower bound for both the timestamp and the receive time of backfilled records. */
         default long pastFromNanos() {
             return 0;
         }
@@ -146,7 +147,10 @@ public final class LiveTailSubscription {
                 .subscribe(buffer);
     }
 
-    /** Also frees the batches that wait for a slow client. They are read again when it asks for more. */
+    /**
+     * Checks that the project still exists, and frees batches buffered for a slow client. They are reread on its next
+     * request.
+     */
     private void check() {
         var _ = service.store().rooms(project);
         if (!hasDemand && buffer.isFull()) {
@@ -162,7 +166,7 @@ public final class LiveTailSubscription {
         }
     }
 
-    /** Emits what has arrived, as one list, so that small batches do not cost a turn of the client's thread each. */
+    /** Emits all available records as one list, to avoid a hand-off to the client's thread per small batch. */
     private void read() {
         if (!hasDemand) {
             return;
@@ -196,7 +200,7 @@ public final class LiveTailSubscription {
             hasDemand = false;
             listener.updates(updates);
         } else if (!buffer.items().isEmpty()) {
-            // After the other tails.
+            // Yield to the other tails before continuing.
             schedule(this::read);
         }
     }
@@ -209,16 +213,16 @@ public final class LiveTailSubscription {
     /** Adds the records of an event from the position on; false if there was no capacity or no time for all of them. */
     private boolean add(RoomEvent<byte[]> event, List<Update> updates, long sliceEndNanos) {
         int first = event.offset() == position.offset() ? position.index() : 0;
-        List<LogRecordQuery.Found> found = Objects.requireNonNull(query).matching(event).stream()
+        List<LogRecordQuery.Found> records = Objects.requireNonNull(query).matching(event).stream()
                 .filter(record -> record.index() >= first)
                 .toList();
-        for (int i = 0; i < found.size(); i++) {
+        for (int i = 0; i < records.size(); i++) {
             if (i > 0 && System.nanoTime() - sliceEndNanos > 0) {
                 position = new LiveTailCursor(
-                        position.epoch(), event.offset(), found.get(i).index());
+                        position.epoch(), event.offset(), records.get(i).index());
                 return false;
             }
-            byte[] json = format.json(found.get(i));
+            byte[] json = format.json(records.get(i));
             if (json == null) {
                 continue;
             }
@@ -226,11 +230,12 @@ public final class LiveTailSubscription {
                 return false;
             }
             setHeldBytes(heldBytes + json.length);
-            // A cursor behind the whole event stays valid when the retention removes that.
-            position = i + 1 == found.size()
+            // After the last record, point past the event, so that the cursor stays valid when retention removes that
+            // event.
+            position = i + 1 == records.size()
                     ? new LiveTailCursor(position.epoch(), event.offset() + 1, 0)
                     : new LiveTailCursor(
-                            position.epoch(), event.offset(), found.get(i).index() + 1);
+                            position.epoch(), event.offset(), records.get(i).index() + 1);
             updates.add(new Update(position, json));
         }
         position = new LiveTailCursor(position.epoch(), event.offset() + 1, 0);

@@ -19,14 +19,14 @@ class BuiltInBenchmarkRunTest {
 
     @ParameterizedTest
     @CsvSource({"500,-50,ok", "1199,19.9,ok", "1200,20,warning", "1250,25,regression", "1500,50,critical"})
-    void verdictFollowsTheTimeOfACall(long before, double slower, String verdict) {
+    void verdictDependsOnIncreaseInTimePerCall(long before, double slower, String verdict) {
         BuiltInBenchmarkRun.Result compared = result(1000).comparedTo("a", result(before));
         assertThat(compared.slowerPercent()).isEqualTo(slower);
         assertThat(compared.verdict()).isEqualTo(verdict);
     }
 
     @Test
-    void onlyCompletedRunsWithTheSameSettingsCount() {
+    void baselineIsLatestCompletedRunWithSameSettings() {
         List<BuiltInBenchmarkRun> earlier = List.of(
                 run("cancelled", BuiltInBenchmarkRun.CANCELLED, 1, result(1)),
                 run("more clients", BuiltInBenchmarkRun.COMPLETED, 2, result(1)),

@@ -103,7 +103,7 @@ class AnomalyDetectorTest {
         return all;
     }
 
-    /** Each is received, maybe checked, paid by card or by cash, and shipped. */
+    /** Logs orders. Each order is received, optionally checked, paid by card or cash, and shipped. */
     private static void orders(SyntheticLog log, int count) {
         for (int i = 0; i < count; i++) {
             long time = log.random.nextLong(6 * HOUR);
@@ -118,13 +118,13 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void usualLogsHaveAlmostNoFindings() {
+    void normalLogsProduceAlmostNoFalsePositives() {
         assertAlmostNoFindings(1);
     }
 
     @Test
     @Tag("nightly")
-    void usualLogsHaveAlmostNoFindingsWithThirtySeeds() {
+    void normalLogsProduceAlmostNoFalsePositivesWithThirtySeeds() {
         assertAlmostNoFindings(30);
     }
 
@@ -145,14 +145,14 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aPatternThatAppearsLateIsNew() {
+    void patternFirstSeenLateInTheLogIsReportedAsNew() {
         Found first = log.usual(6 * HOUR, 500, time -> 1).add(5 * HOUR, "failed to open");
 
         assertThat(theOnly(Kind.NEW_PATTERN, 5 * HOUR).recordId()).isEqualTo(first.id());
     }
 
     @Test
-    void aPatternThatAppearedBeforeTheRangeIsNotNewInIt() {
+    void patternSeenBeforeQueryRangeIsNotReportedAsNew() {
         log.usual(6 * HOUR, 500, time -> 1).add(5 * HOUR - 1000, "failed to open");
         log.add(5 * HOUR + 1000, "failed to open");
 
@@ -170,7 +170,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aBurstOfOnePatternBelongsToIt() {
+    void burstOfOnePatternIsAttributedToThatPattern() {
         log.usual(6 * HOUR, 1000, time -> 1).stream("failed app3", 4 * HOUR, 4 * HOUR + 3 * MINUTE, 3000, time -> 1);
 
         AnomalyFinding finding = theOnly(Kind.FREQUENCY, 4 * HOUR + MINUTE);
@@ -179,7 +179,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aRiseOfAllPatternsBelongsToTheSource() {
+    void rateIncreaseOfAllPatternsIsAttributedToTheSource() {
         for (int i = 0; i < 6; i++) {
             log.stream("step " + i, 0, 6 * HOUR, 2000, time -> time / (10 * MINUTE) == 20 ? 1 : 0.15);
         }
@@ -188,7 +188,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aSmallRiseThatLastsIsFound() {
+    void detectsSmallSustainedRateIncrease() {
         log.usual(6 * HOUR, 1000, time -> 1).stream("failed app3", 5 * HOUR, 6 * HOUR, 240, time -> 1);
 
         assertThat(findings())
@@ -197,13 +197,13 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aRiseThatHoversAtTheThresholdIsOneEpisode() {
+    void scoresOscillatingAroundThresholdFormOneEpisode() {
         assertThat(AnomalyEpisode.of(new double[] {0.8, 1, 0.8, 0.7, 0.9, 1.2, 0.8, 0, 0, 1}))
                 .containsExactly(new AnomalyEpisode(1, 5, 5), new AnomalyEpisode(9, 9, 9));
     }
 
     @Test
-    void aDropIsFound() {
+    void detectsDropInLogRate() {
         log.stream("step", 0, 6 * HOUR, 6000, time -> time / (10 * MINUTE) == 20 ? 0.1 : 1);
 
         AnomalyFinding finding = theOnly(Kind.FREQUENCY, 205 * MINUTE);
@@ -211,7 +211,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void theRateOfTheDayIsUnusualAtNight() {
+    void daytimeRateAtNightIsAnomalous() {
         log.stream("step", 0, 6 * DAY, 200, time -> time / HOUR == 4 * 24 + 2 ? 1 : SyntheticLog.officeHours(time));
 
         assertThat(theOnly(Kind.FREQUENCY, 4 * DAY + 150 * MINUTE).explanation())
@@ -219,14 +219,14 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void theRateOfAMondayIsUnusualOnASunday() {
+    void weekdayRateOnSundayIsAnomalous() {
         log.stream("step", 0, 35 * DAY, 60, time -> time / DAY % 7 < 5 || time / (6 * HOUR) == 27 * 4 + 2 ? 1 : 0.05);
 
         assertThat(theOnly(Kind.FREQUENCY, 27 * DAY + 15 * HOUR).explanation()).contains("time of the week");
     }
 
     @Test
-    void daysFollowTheClocksOfTheZone() {
+    void dailySeasonalityFollowsDaylightSavingTime() {
         // New York's clocks go forward on the seventh day.
         log.stream(
                 "step",
@@ -241,7 +241,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aPatternFallsSilent() {
+    void patternThatStopsIsReportedAsSilence() {
         log.usual(6 * HOUR, 1000, time -> 1);
         remove("step app2", 5 * HOUR, 6 * HOUR);
 
@@ -249,7 +249,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aDailyJobMissesOneRun() {
+    void missedRunOfDailyJobIsReportedAsSilence() {
         log.stream("step", 0, 10 * DAY, 20, time -> 1);
         for (long day : new long[] {0, 1, 2, 3, 4, 5, 6, 8, 9}) {
             log.add(day * DAY + HOUR + log.random.nextLong(20 * MINUTE), "backup done");
@@ -278,7 +278,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void sharesThatShiftALittleAreAnUnusualMix() {
+    void shiftInPatternProportionsIsReportedAsMixAnomaly() {
         for (int i = 0; i < 30; i++) {
             double changed = i % 2 == 0 ? 1 : 0.1;
             log.stream("step " + i, 0, 3 * HOUR, 1500, time -> time / MINUTE == 100 ? changed : 0.5);
@@ -288,7 +288,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void sessionsThatBreakTheRulesOfTheOthersAreFound() {
+    void detectsSessionsWithMissingExtraOrLoopingSteps() {
         orders(log, 2000);
         Map.of(
                         "unshipped",
@@ -309,7 +309,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aNumberFarAboveTheOthersIsFoundInAnyUnit() {
+    void detectsDurationOutlierLoggedInAnotherUnit() {
         log.at(
                 0,
                 6 * HOUR,
@@ -324,7 +324,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aSlowQuarterOfAnHourIsFoundWithinTheUsualTail() {
+    void detectsFifteenMinuteLatencyIncreaseDespiteHeavyTail() {
         log.at(0, DAY, 500, time -> 1, time -> {
             double millis = 30 * Math.exp(0.6 * log.random.nextGaussian()) + (log.random.nextInt(200) == 0 ? 900 : 0);
             log.add(time, "took <*>", Math.round(time / (15 * MINUTE) == 50 ? 10 * millis : millis) + " ms");
@@ -349,14 +349,14 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void anOutageIsFoundThoughTheLoadVariesMuch() {
+    void detectsOutageUnderHighlyVariableLoad() {
         log.stream("step", 0, DAY, 1200, time -> time / (20 * MINUTE) == 20 ? 0 : SyntheticLog.wave(time));
 
         theOnly(Kind.SILENCE, 410 * MINUTE);
     }
 
     @Test
-    void aRareValueAmongFewIsFound() {
+    void detectsRareValueOfLowCardinalityParameter() {
         log.at(
                 0,
                 6 * HOUR,
@@ -394,7 +394,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aWrongTimeDoesNotWidenTheWindows() {
+    void outlierTimestampDoesNotWidenAnalysisWindows() {
         log.usual(6 * HOUR, 1000, time -> 1).add(-50 * 365 * DAY, "step app0");
 
         AnomalyDetector.Result result = result(log, AnomalyDetector.Options.DEFAULT);
@@ -403,7 +403,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void sourceThatWasReadInPartIsNoRise() {
+    void partiallyReadSourceIsNotReportedAsRateIncrease() {
         log.stream("step", 0, DAY, 200, time -> 1);
         log.source = "other";
         log.stream("step", 20 * HOUR, DAY, 1000, time -> 1);

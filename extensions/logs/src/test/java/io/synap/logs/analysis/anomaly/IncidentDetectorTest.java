@@ -46,7 +46,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void tenMinutesOfAWeekAreFoundAmongSteadyFailures() {
+    void detectsTenMinuteOutageInAWeekOfBackgroundErrors() {
         logs.stream(
                 "web.log",
                 0,
@@ -60,14 +60,14 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aRareRouteThatRefusesItsClientsIsNamed() {
+    void findingNamesLowTrafficRouteThatStartsReturning403() {
         traffic(END);
         logs.stream("web.log", 0, END, 0.2, at -> logs.request("/cart", at > 240 ? 403 : 200, 10));
         assertThat(change(assertFindings("status web").getFirst()).route()).isEqualTo("GET /cart/:id");
     }
 
     @Test
-    void oneSlowReplicaOfThreeIsFound() {
+    void detectsLatencyIncreaseInOneThirdOfRequests() {
         logs.stream(
                 "web.log",
                 0,
@@ -78,7 +78,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aShutdownComesBeforeTheErrorsThatItCauses() {
+    void shutdownRanksAboveTheErrorsItCauses() {
         traffic(240);
         logs.add("cache.log", 0, "INFO Ready to accept connections");
         logs.add("cache.log", 239.5, "WARN User requested shutdown");
@@ -88,7 +88,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aKilledServiceComesBeforeTheCallsThatNameItsPort() {
+    void killedServiceRanksAboveConnectionErrorsToItsPort() {
         traffic(240);
         logs.add("cache.log", 0, "INFO listening on port 6379");
         logs.stream("cache.log", 0, 240, 1, _ -> "INFO a key was read");
@@ -97,7 +97,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aServiceThatGetsNoWorkIsASymptom() {
+    void idleDownstreamServiceRanksBelowUpstreamErrors() {
         traffic(240);
         logs.stream("mailer.log", 0, 240, 1, _ -> "INFO a mail was sent");
         logs.stream("app.log", 240, END, 2, _ -> REFUSED);
@@ -105,7 +105,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aWorkerThatOnlySendsHeartbeatsHasStopped() {
+    void workerLoggingOnlyHeartbeatsIsReportedAsSilent() {
         traffic(END);
         logs.stream("mailer.log", 0, 240, 0.5, _ -> "INFO a mail was sent");
         logs.every("mailer.log", 0, END, 10, "INFO alive");
@@ -121,14 +121,14 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aScheduledJobCountsAtItsThirdFailure() {
+    void scheduledJobIsReportedAfterThreeFailures() {
         traffic(END);
         logs.every("backup.log", 270, END, 30, "ERROR cannot open the archive: Permission denied");
         assertFindings("new_pattern backup");
     }
 
     @Test
-    void crashesThatASupervisorRepairsAreNoRestarts() {
+    void crashesAreReportedEvenIfSupervisorRestartsTheProcess() {
         traffic(END);
         logs.every("init.log", 250, END, 40, "WARN the process app exited with status 1");
         logs.every("app.log", 252, END, 40, "INFO listening on port 8080");
@@ -136,12 +136,12 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void theLaterRunsOfAJobAreNoChange() {
+    void recurringJobRunsAreNotReportedAsIncidents() {
         assertThat(healthy(60, 3600)).allMatch(each -> each.change() == null);
     }
 
     @Test
-    void aBadDeploymentIsShownWithItsError() {
+    void newErrorIsLinkedToThePrecedingDeployment() {
         traffic(END);
         logs.add("app.log", 238, "INFO listening on port 8080, version 2.1");
         logs.stream(
@@ -156,7 +156,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void anOldExceptionStaysOldInAnotherReleaseButAnotherMessageIsNew() {
+    void exceptionIsNewIfItsMessageChangesButNotIfItsReleasePathChanges() {
         traffic(END);
         String trace = "ERROR failed\nError: %s\n    at pay (/srv/release-%d/cart.js:%<d:3)";
         logs.stream("app.log", 0, END, 1, at -> trace.formatted("unknown coupon", at < 200 ? 1 : 2));
@@ -173,14 +173,14 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void theFailureThatEndsAShortFileIsFound() {
+    void detectsFatalErrorOnLastLineOfShortLog() {
         logs.stream("app.log", 0, END, 1, _ -> "INFO an order was paid");
         logs.add("app.log", END, "FATAL the ledger does not balance");
         assertFindings("new_pattern app");
     }
 
     @Test
-    void startsThatFollowEachOtherForMinutesExcuseNoOutage() {
+    void continuousProcessStartsDoNotSuppressOutageFinding() {
         traffic(240);
         for (int i = 0; i < 13; i++) {
             logs.add("init.log", 240 + 10 * i, "INFO spawned the task 7" + (char) ('a' + i));
@@ -189,7 +189,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void anotherReasonOfASteadyErrorIsNew() {
+    void changedCauseOfRecurringErrorIsReported() {
         SyntheticLog log = new SyntheticLog(7);
         AnomalyDetector detector = new AnomalyDetector(SyntheticLog.UNKNOWN, AnomalyDetector.Options.DEFAULT);
         for (int i = 0; i < END; i++) {
@@ -213,7 +213,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void theLinesOfAStartAreNoBurst() {
+    void startupMessagesAreNotReportedAsBurst() {
         logs.stream("web.log", 0, 1200, 2, _ -> logs.request("/items", 200, 10));
         logs.every("init.log", 0, 1200, 100, "INFO a unit was loaded");
         logs.add("init.log", 27, "INFO shutting down");
@@ -223,7 +223,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void theFirstRequestForAnUnknownPageIsNoFindingButAFirstErrorIs() {
+    void first404IsIgnoredButFirstApplicationErrorIsReported() {
         logs.stream("web.log", 0, 1200, 2, _ -> "INFO an order was paid");
         logs.add("web.log", 600, "WARN GET /robots.txt 404 1 ms");
         logs.add("web.log", 700, "ERROR open() \"/srv/a.png\" failed (2: No such file or directory), client: 10.0.0.1");
@@ -232,7 +232,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aTimerThatIsHalfAMinuteLateIsNotSilent() {
+    void periodicMessageThirtySecondsLateIsNotReportedAsSilence() {
         logs.stream("db.log", 0, 1200, 2, _ -> "INFO a key was read");
         logs.every("db.log", 0, 601, 60, "INFO checkpoint complete");
         logs.every("db.log", 690, 1200, 60, "INFO checkpoint complete");
@@ -240,7 +240,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void linesWithoutATimeAreNoBurstAtTheUpload() {
+    void linesWithoutTimestampAreNotReportedAsBurstAtUploadTime() {
         logs.every(
                 "app.log",
                 0,
@@ -251,7 +251,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void theFailedRequestsOfARestartAreNoBurst() {
+    void requestsFailingDuringRestartAreNotReportedAsBurst() {
         assertThat(healthy(5, 1200))
                 .as("seed 5")
                 .noneMatch(each -> String.valueOf(each.template()).contains("/items"));
@@ -284,14 +284,14 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void anErrorThatGoesOnAfterAnIncidentIsNoPartOfIt() {
+    void errorContinuingAfterIncidentIsNotAttributedToIt() {
         pause("web.log", 180);
         List.of(105, 230, 260, 340).forEach(at -> logs.add("app.log", at, "ERROR the coupon is unknown"));
         assertFindings("silence web");
     }
 
     @Test
-    void aWarningOfEveryStartIsNoCause() {
+    void routineStartupWarningIsNotReportedAsRootCause() {
         traffic(240);
         for (int at : List.of(0, 225)) {
             logs.add("cache.log", at, "WARN cannot raise the limit: Permission denied");
@@ -301,7 +301,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aSilentServerComesBeforeTimeoutsThatNameNoPeer() {
+    void silentServiceRanksAboveTimeoutsWithoutPeerAddress() {
         traffic(242);
         logs.stream("payments.log", 0, 240, 1, _ -> logs.request("/charges", 200, 10));
         logs.stream(
@@ -314,14 +314,14 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aServiceThatHangsComesBeforeTheLatencyThatPrecededIt() {
+    void hungServiceRanksAboveEarlierLatencyIncrease() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", 200, at > 180 ? 900 : 50));
         logs.stream("app.log", 0, 260, 1, _ -> logs.request("/items", 200, 10));
         assertFindings("silence app", "latency web");
     }
 
     @Test
-    void aRepairIsNoIncident() {
+    void recoveryFromErrorsIsNotReportedAsIncident() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", at < 200 ? 502 : 200, at < 200 ? 900 : 10));
         logs.stream("app.log", 0, 200, 2, _ -> REFUSED);
         assertFindings();
@@ -342,7 +342,7 @@ class IncidentDetectorTest {
 
     @Test
     @Tag("nightly")
-    void fiveSecondsOfTenThousandRequestsEachAreFoundInBoundedMemory() {
+    void detectsFiveSecondOutageAt10000RequestsPerSecondInBoundedMemory() {
         SyntheticLog log = new SyntheticLog(7);
         long before = SyntheticLog.usedBytes();
         AnomalyDetector detector = new AnomalyDetector(SyntheticLog.UNKNOWN, AnomalyDetector.Options.DEFAULT);
@@ -359,7 +359,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void timestampsOfWholeMinutesGiveNoFinerResult() {
+    void minutePrecisionTimestampsLimitResolutionToOneMinute() {
         for (int at = 0; at < 1800; at++) {
             logs.add("web.log", at - at % 60, logs.request("/items", at >= 1200 ? 502 : 200, 10));
         }
@@ -368,7 +368,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aFileThatAnotherContinuesIsNotSilent() {
+    void logContinuedInAnotherFileIsNotReportedAsSilence() {
         traffic(END);
         logs.stream("blue.log", 0, 200, 1, _ -> "INFO an order was paid");
         logs.stream("green.log", 195, END, 1, _ -> "INFO an order was paid");

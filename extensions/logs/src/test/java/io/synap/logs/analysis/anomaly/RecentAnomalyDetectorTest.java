@@ -59,7 +59,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void findsWhatHasChangedInTheWindowOnly() {
+    void reportsOnlyAnomaliesWithinTheRecentWindow() {
         log.usual(4 * HOUR, 2000, time -> 1).stream("failed app3", 178 * MINUTE, 179 * MINUTE, 4000, time -> 1);
         log.stream("heartbeat", 0, 170 * MINUTE, 600, time -> 1);
         log.add(177 * MINUTE, "failed to open");
@@ -79,7 +79,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void theSilentEveningIsUnusualOnlyOnTheFirstDay() {
+    void eveningSilenceIsAnomalousOnlyOnTheFirstDay() {
         log.stream("step", 0, 2 * DAY, 600, time -> Math.floor(SyntheticLog.officeHours(time)));
 
         assertThat(findings(18 * HOUR + 10 * MINUTE)).containsExactly("silence null");
@@ -87,7 +87,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void theMorningIsUnusualOnlyOnTheFirstDay() {
+    void morningRateIncreaseIsAnomalousOnlyOnTheFirstDay() {
         log.stream("step", 0, 2 * DAY, 1200, SyntheticLog::officeHours);
 
         assertThat(findings(8 * HOUR + 3 * MINUTE)).containsExactly("frequency step");

@@ -132,7 +132,7 @@ class ClassificationAccuracyTest {
     }
 
     @Test
-    void thePassesAgreeFarMoreThanByChance() {
+    void twoLabelingPassesHaveSubstantialCohensKappa() {
         double agreement = share(SAMPLES, each -> each.label().agrees());
         double chance = Stream.of(LogErrorCategory.values())
                 .mapToDouble(category -> share(SAMPLES, each -> each.label().a() == category)
@@ -145,7 +145,7 @@ class ClassificationAccuracyTest {
     }
 
     @Test
-    void mostPatternsHaveTheCategoryOfTheirLabels() {
+    void categoryAccuracyExceeds85PercentOnAgreedLabels() {
         Set<String> tuned = Set.of("Android", "BGL", "Hadoop", "Linux");
         groups(SAMPLES, each -> each.label().set()).forEach(ClassificationAccuracyTest::report);
         groups(SAMPLES, each -> "A says " + each.label().a().text()).forEach(ClassificationAccuracyTest::report);
@@ -171,10 +171,13 @@ class ClassificationAccuracyTest {
                 .isGreaterThan(0.85);
     }
 
-    /** A user with the opinions of pass A corrects some patterns in each set. Only the other patterns count. */
+    /**
+     * Simulates a user who corrects some patterns in each data set with the labels of labeling pass A. Accuracy is
+     * measured on the other patterns only.
+     */
     @ParameterizedTest
     @ValueSource(ints = {3, 10})
-    void aFewCorrectionsHelpOtherPatterns(int corrections) {
+    void fewUserCorrectionsImproveAccuracyOnOtherPatterns(int corrections) {
         long seed = 1;
         Random random = new Random(seed);
         Predicate<Sample> isAsA =

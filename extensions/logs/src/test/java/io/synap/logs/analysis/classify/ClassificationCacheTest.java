@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ClassificationCacheTest {
     @Test
-    void aHundredThousandPatternsAreClassifiedAboutOnce() {
+    void secondLookupOf100000PatternsAlmostAlwaysHitsTheCache() {
         ClassificationCache cache = new ClassificationCache();
         AtomicInteger classified = new AtomicInteger();
 

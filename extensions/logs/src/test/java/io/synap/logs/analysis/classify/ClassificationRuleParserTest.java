@@ -32,14 +32,14 @@ class ClassificationRuleParserTest {
         {id: b]} | line 3: malformed YAML
         [[[[[[[[[[[[x]]]]]]]]]]]] | malformed YAML: Nesting Depth
         """)
-    void aWrongRuleIsRefusedWithItsLine(String rule, String message) {
+    void invalidRuleIsRejectedWithLineNumber(String rule, String message) {
         assertThatThrownBy(() -> ClassificationRuleParser.read("rules:\n- {id: a, category: code, any: x}\n- " + rule))
                 .isInstanceOf(SynapException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
-    void rulesAreBounded() {
+    void ruleFileExceedingByteOrPhraseLimitIsRejected() {
         assertThatThrownBy(() -> ClassificationRuleParser.read("#".repeat(ClassificationRuleParser.BYTES_MAX + 1)))
                 .hasMessageContaining("at most 65536 bytes");
         assertThatThrownBy(() -> ClassificationRuleParser.read(
@@ -48,7 +48,7 @@ class ClassificationRuleParserTest {
     }
 
     @Test
-    void theJsonOfRulesGivesTheSameRulesAlsoWithTabs() {
+    void rulesRoundTripThroughTabIndentedJson() {
         List<ClassificationRule> rules = ClassificationRuleSet.BUILT_IN.rules();
         String json = new String(SnakeCaseJson.write(Map.of("rules", rules)), StandardCharsets.UTF_8);
 

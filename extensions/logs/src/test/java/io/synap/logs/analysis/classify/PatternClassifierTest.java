@@ -27,7 +27,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void longEvidenceEndsBetweenTwoCharacters() {
+    void evidenceIsTruncatedAtCodePointBoundary() {
         PatternClassifier classifier = with("rules: [{id: ledger, category: external, any: ledger broken}]");
         assertThat(classify(classifier, "error", "ledger " + "😀".repeat(120) + " broken")
                         .evidence())
@@ -63,7 +63,7 @@ class PatternClassifierTest {
         CODE | unknown | job finished, failed: true, error: none
         CODE | unknown | the import didn't finish
         """)
-    void messagesOfCommonProgramsHaveTheirCategory(LogErrorCategory category, String level, String message) {
+    void builtInRulesCategorizeMessagesOfCommonPrograms(LogErrorCategory category, String level, String message) {
         assertThat(classify(BUILT_IN, level, message).category()).isEqualTo(category);
     }
 
@@ -85,7 +85,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void anErrorWithoutEvidenceIsCodeWithoutConfidence() {
+    void unmatchedErrorDefaultsToCodeCategoryWithZeroConfidence() {
         assertThat(classify(BUILT_IN, "error", "Zahlung fehlgeschlagen"))
                 .isEqualTo(new PatternClassification(
                         LogErrorCategory.CODE,
@@ -95,7 +95,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void theRootCauseOfAStackTraceDecidesAndItsFramesDoNot() {
+    void stackTraceIsClassifiedByRootCauseNotByFrames() {
         String entry = """
             ERROR request failed
             java.lang.IllegalStateException: no session
@@ -113,7 +113,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void aRuleOfTheProjectOutweighsTheBuiltInOnesUnderItsConditions() {
+    void matchingProjectRuleOverridesBuiltInRules() {
         PatternClassifier own =
                 with("rules: [{id: bank, category: external, severity: low, any: acme ... bank, with: [refused, 5xx],"
                         + " unless: proxy}]");
@@ -130,7 +130,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void aRuleWithTheIdOfABuiltInOneReplacesIt() {
+    void projectRuleReplacesBuiltInRuleWithSameId() {
         assertThat(classify(with("rules: [{id: deadlock, enabled: false}]"), "error", "race condition")
                         .confidence())
                 .isZero();
@@ -143,7 +143,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void aCorrectionFindsItsPatternByAnyIdOrByTheTemplate() {
+    void userCorrectionMatchesByPatternIdOrTemplate() {
         PatternClassifier learned = corrected("connection refused", LogErrorCategory.EXTERNAL, null);
 
         assertThat(List.of(
@@ -153,7 +153,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void similarPatternsLearnFromACorrection() {
+    void userCorrectionAlsoAppliesToSimilarPatterns() {
         PatternClassifier learned = corrected(
                 "call to ledger <*> failed: connection refused", LogErrorCategory.EXTERNAL, LogErrorSeverity.LOW);
 
@@ -171,7 +171,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void anOppositeMessageDoesNotLearnWhetherItIsAnError() {
+    void correctionDoesNotTransferBetweenSuccessAndFailureMessages() {
         assertThat(classify(
                                 corrected("nightly export opened", LogErrorCategory.NONE, null),
                                 "error",
@@ -187,7 +187,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void aCorrectionOfTheSeverityLeavesTheCategoryToTheRules() {
+    void severityCorrectionDoesNotChangeCategory() {
         assertThat(classify(corrected("out of memory", null, LogErrorSeverity.LOW), "error", "out of memory"))
                 .extracting(PatternClassification::category, PatternClassification::severity)
                 .containsExactly(LogErrorCategory.INFRASTRUCTURE, LogErrorSeverity.LOW);

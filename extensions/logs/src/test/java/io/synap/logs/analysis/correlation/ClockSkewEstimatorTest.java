@@ -35,7 +35,7 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void tracesShowASkewOfHoursAlsoWhenOnlySomeAreKept() {
+    void estimatesTwoHourSkewFromSampledTraceIds() {
         log.at(0, HOUR, 6000, time -> 1, time -> {
             log.trace = "trace" + time;
             add("app", time, "calling");
@@ -47,7 +47,7 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void idsInTheTextLinkASourceThroughAnother() {
+    void estimatesSkewTransitivelyFromRequestIdsInMessages() {
         log.at(0, HOUR, 50, time -> 1, time -> {
             add("app", time, "sent request_id=a" + time);
             add("queue", time + 4000, "got requestId: a" + time);
@@ -59,7 +59,7 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void sharedEventsShowASkewAmongOtherLines() {
+    void estimatesSkewByCrossCorrelationDespiteUnrelatedLines() {
         log.usual(3 * HOUR, 1000, time -> 1).source = "db";
         log.usual(3 * HOUR, 1000, time -> 1).at(0, 3 * HOUR, 8, time -> 1, time -> {
             add("app", time, "failed to connect");
@@ -70,7 +70,7 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void timesInWholeSecondsAreEnough() {
+    void estimatesSkewFromSecondPrecisionTimestamps() {
         log.at(0, 3 * HOUR, 60, time -> 1, time -> {
             add("app", time / 1000 * 1000, "sent");
             add("db", (time - 41_400) / 1000 * 1000, "got");
@@ -108,14 +108,14 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void timersHaveNoSkew() {
+    void periodicMessagesAloneYieldNoSkewEstimate() {
         addTimers();
 
         assertThat(skew(log, "db")).isEqualTo(ClockSkew.NONE);
     }
 
     @Test
-    void newPatternsShowASkewAmongTimers() {
+    void estimatesSkewFromNewPatternsAmongPeriodicMessages() {
         addTimers();
         log.at(0, 3 * HOUR, 5, time -> 1, time -> {
             add("app", time, "phase " + time);

@@ -61,7 +61,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void wholeSecondsGiveNoFinerLag() {
+    void subSecondLagIsUnresolvedWithSecondPrecisionTimestamps() {
         log.at(0, DAY, 5, time -> 1, time -> {
             log.add(time / 1000 * 1000, "proxy");
             log.add(time, "failed");
@@ -73,13 +73,13 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void independentStreamsGiveNoPair() {
+    void independentStreamsAreNotCorrelated() {
         assertNoPair(1);
     }
 
     @Test
     @Tag("nightly")
-    void independentStreamsGiveNoPairWithThirtySeeds() {
+    void independentStreamsAreNotCorrelatedWithThirtySeeds() {
         assertNoPair(30);
     }
 
@@ -99,7 +99,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void aCauseLeadsItsEffect() {
+    void reportsDirectionLagAndConfidenceOfCauseAndEffect() {
         log.usual(DAY, 200, SyntheticLog::wave).at(0, DAY, 4, time -> 1, time -> {
             log.add(time, "pool is full");
             if (log.random.nextInt(10) < 7) {
@@ -119,7 +119,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void aFewCasesAreEnough() {
+    void detectsCorrelationFromFiveCoOccurrences() {
         log.usual(DAY, 200, time -> 1);
         for (long minute : new long[] {100, 170, 600, 1000, 1300}) {
             log.add(minute * MINUTE, "disk is slow");
@@ -130,7 +130,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void aSharedCauseGivesNoDirection() {
+    void patternsWithCommonCauseHaveUnclearDirection() {
         log.at(
                 0,
                 DAY,
@@ -142,7 +142,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void busyPatternsShowTheirLinkAtAShortLag() {
+    void detectsShortLagBetweenHighRatePatterns() {
         log.at(0, HOUR, 3000, time -> 1, time -> {
             log.add(time, "request");
             log.add(time + 40, "response");
@@ -154,7 +154,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void sourcesAreComparedAndPairsWithoutErrorsCanBeLeftOut() {
+    void correlatesBySourceAndCanExcludePairsWithoutErrors() {
         log.at(0, DAY, 4, time -> 1, time -> {
             log.source = "db";
             log.add(time, "checkpoint");

@@ -27,14 +27,14 @@ class BottleneckDetectorTest {
                 message, message, millis * 1_000_000, LogEntryLevel.INFO, "", "", "", "", fields, "header", 1, false);
     }
 
-    private static Map<String, Double> found(String message, Map<String, String> fields) {
+    private static Map<String, Double> extractDurations(String message, Map<String, String> fields) {
         Map<String, Double> found = new DurationExtractor().of(entry(message, 0, fields));
         found.replaceAll((_, millis) -> BottleneckDetector.rounded(millis));
         return found;
     }
 
-    private static Map<String, Double> found(String message) {
-        return found(message, Map.of());
+    private static Map<String, Double> extractDurations(String message) {
+        return extractDurations(message, Map.of());
     }
 
     private static Found record(String pattern, long millis, double duration) {
@@ -46,7 +46,7 @@ class BottleneckDetectorTest {
         return new BottleneckDetector(new PatternLookup(Map.of(), Map.of()));
     }
 
-    /** An hour with one call a second, which scatters around a level by a factor of 2. */
+    /** Analyzes one hour of one call per second, with durations that vary around the given level by a factor of 2. */
     private static BottleneckDetector.Bottleneck hour(long seed, IntToDoubleFunction level) {
         Random random = new Random(seed);
         List<Found> records = new ArrayList<>();
@@ -61,7 +61,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void unitsAreConverted() {
+    void durationsInMessagesAreConvertedToMilliseconds() {
         Map.of(
                         "took 12ms", 12.0,
                         "done in 1.5 s.", 1500.0,
@@ -73,19 +73,19 @@ class BottleneckDetectorTest {
                         "ran 1d2h20m30s", 94830000.0,
                         "waited 1,250 ms, then left", 1250.0,
                         "took 2 minutes", 120000.0)
-                .forEach((text, millis) -> assertThat(found(text)).as(text).isEqualTo(Map.of("message", millis)));
+                .forEach((text, millis) -> assertThat(extractDurations(text)).as(text).isEqualTo(Map.of("message", millis)));
     }
 
     @Test
-    void keysNameTheirDurationsAndCanHaveTheUnit() {
-        assertThat(found("db=3ms render: 4 ms total_us=9000 after 2 s and 3 s", Map.of("db", "3ms")))
+    void fieldKeySuppliesDurationNameAndOptionalUnit() {
+        assertThat(extractDurations("db=3ms render: 4 ms total_us=9000 after 2 s and 3 s", Map.of("db", "3ms")))
                 .isEqualTo(Map.of("db", 3.0, "render", 4.0, "total_us", 9.0, "message", 2000.0, "message 2", 3000.0));
-        assertThat(found("", Map.of("elapsedMillis", "7", "request_time", "0.250", "latency", "2s")))
+        assertThat(extractDurations("", Map.of("elapsedMillis", "7", "request_time", "0.250", "latency", "2s")))
                 .isEqualTo(Map.of("elapsedMillis", 7.0, "request_time", 250.0, "latency", 2000.0));
     }
 
     @Test
-    void otherNumbersAreNoDurations() {
+    void idsTimestampsAndTimeoutSettingsAreNotParsedAsDurations() {
         for (String text : List.of(
                 "pod web-5s on k8s with 512m",
                 "at 10:00:05 s",
@@ -98,7 +98,7 @@ class BottleneckDetectorTest {
                 "id 4f3s2 and 7 s3 buckets, 2 ms=4",
                 "9".repeat(100_000) + "ms",
                 "1s".repeat(50_000))) {
-            assertThat(found(text)).as(text).isEmpty();
+            assertThat(extractDurations(text)).as(text).isEmpty();
         }
     }
 
@@ -122,7 +122,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void noiseIsSteady() {
+    void randomNoiseHasNoTrendOrChangePoint() {
         for (long seed = 0; seed < 10; seed++) {
             BottleneckDetector.Bottleneck found = hour(seed, _ -> 100);
             assertThat(found.trend().direction()).isEqualTo("steady");
@@ -152,7 +152,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void seriesBeyondTheLimitAreCounted() {
+    void durationsBeyondSeriesLimitAreCountedAsOmitted() {
         BottleneckDetector fold = fold();
         for (int i = 0; i < BottleneckDetector.SERIES_MAX + 7; i++) {
             fold.add(record("p" + i, START, i));

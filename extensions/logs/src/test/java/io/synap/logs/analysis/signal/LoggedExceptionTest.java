@@ -26,7 +26,7 @@ class LoggedExceptionTest {
     }
 
     @Test
-    void javaHasItsRootCauseAndTheFirstFrameOfTheApplication() {
+    void javaStackTraceYieldsRootCauseAndFirstApplicationFrame() {
         assertThat(read("""
             failed
             java.lang.RuntimeException: wrapped
@@ -40,7 +40,7 @@ class LoggedExceptionTest {
     }
 
     @Test
-    void pythonHasItsLastFrameOutsideLibraries() {
+    void pythonTracebackYieldsLastNonLibraryFrame() {
         assertThat(read("""
             failed
             Traceback (most recent call last):
@@ -55,13 +55,13 @@ class LoggedExceptionTest {
     }
 
     @Test
-    void aStackAttributeCanHaveATypeInLowerCase() {
+    void parsesLowerCaseExceptionTypeFromStackAttribute() {
         assertThat(read("failed", Map.of("stack", "error: no such column\n    at pay (/srv/cart.js:12:3)")))
                 .isEqualTo("error | no such column | pay (cart.js)");
     }
 
     @Test
-    void aTraceInAQuotedValueLosesItsQuoting() {
+    void stackTraceInQuotedValueIsUnescaped() {
         assertThat(read(
                         "exception=\"Traceback:\n  File \\\"cart.py\\\", line 1, in pay\nPoolError: exhausted\"",
                         Map.of()))
@@ -69,7 +69,7 @@ class LoggedExceptionTest {
     }
 
     @Test
-    void rubyAndPhpHaveTheirTypeInTheFirstLine() {
+    void parsesRubyAndPhpExceptionTypeFromFirstLine() {
         assertThat(read("/srv/cart.rb:12:in `save': no such key (KeyError)", Map.of()))
                 .isEqualTo("KeyError | no such key | cart.rb:in `save'");
         assertThat(read("Uncaught PDOException: gone\nStack trace:\n#0 /srv/cart.php(12): PDO->query('x')", Map.of()))
@@ -77,7 +77,7 @@ class LoggedExceptionTest {
     }
 
     @Test
-    void attributesHaveAStackOrATypeOrOnlyAText() {
+    void extractsExceptionFromStackTypeOrMessageAttributes() {
         assertThat(read("failed", Map.of("err.stack", "TypeError: no total\n    at pay (/srv/cart.js:12:3)")))
                 .isEqualTo("TypeError | no total | pay (cart.js)");
         assertThat(read("failed", Map.of("exception.type", "Timeout", "exception.message", "after 3 s")))

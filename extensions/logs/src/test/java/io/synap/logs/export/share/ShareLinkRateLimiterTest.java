@@ -19,7 +19,7 @@ class ShareLinkRateLimiterTest {
     }
 
     @Test
-    void guessersFromManyAddressesStopOnlyNewVisitorsOfThatLink() {
+    void distributedBruteForceLocksOutOnlyNewVisitorsOfTheAttackedLink() {
         ShareLink link = link("a", "");
         assertThat(rateLimiter.tryPassword("reader", link, () -> true)).isTrue();
         for (int i = 0; i < 50; i++) {
@@ -32,7 +32,7 @@ class ShareLinkRateLimiterTest {
     }
 
     @Test
-    void rightPasswordsAreNotCounted() {
+    void correctPasswordsDoNotCountTowardTheRateLimit() {
         for (int i = 0; i < 100; i++) {
             assertThat(rateLimiter.tryPassword("reader", link("a", ""), () -> true)).isTrue();
             assertThat(rateLimiter.tryPassword("reader " + i, link("a", ""), () -> true))
@@ -49,14 +49,14 @@ class ShareLinkRateLimiterTest {
     }
 
     @Test
-    void bucketsForgetTheKeysThatWereNotUsedForLongest() {
+    void leastRecentlyUsedTokenBucketsAreEvicted() {
         KeyedTokenBuckets buckets = new KeyedTokenBuckets(clock, 1, Duration.ofSeconds(1));
         for (int i = 0; i < KeyedTokenBuckets.KEYS_MAX; i++) {
             buckets.take("guesser");
             buckets.take("once " + i);
         }
 
-        assertThat(buckets.knows("once 0")).isFalse();
+        assertThat(buckets.containsKey("once 0")).isFalse();
         assertThat(buckets.take("guesser")).isEqualTo(1000);
     }
 

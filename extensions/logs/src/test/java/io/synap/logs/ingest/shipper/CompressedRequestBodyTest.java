@@ -52,7 +52,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void bodyThatExpandsTooFarTakesNoHeap() throws IOException {
+    void decompressionBombIsRejectedWithoutReservingHeap() throws IOException {
         assertRefused(ErrorCode.BODY_TOO_LARGE, () -> payload(gzip(new byte[BYTES_MAX + 1]), "gzip"));
         assertRefused(ErrorCode.BODY_TOO_LARGE, () -> snappy("ffffffff0f 0061"));
         assertRefused(ErrorCode.MALFORMED, () -> snappy("e807 0061"));
@@ -85,7 +85,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void damagedOrIncompleteLaterMemberIsRefused() throws IOException {
+    void corruptOrTruncatedSecondGzipMemberIsRejected() throws IOException {
         byte[] member = gzip("a line".getBytes(UTF_8));
 
         // The magic number, the method, the checksum and the size.
@@ -101,7 +101,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void membersCanHaveOptionalHeadersAndPadding() throws IOException {
+    void gzipMembersMayHaveOptionalHeadersAndPadding() throws IOException {
         byte[] plain = gzip("ab".getBytes(UTF_8));
         // An extra field, a name, a comment and the checksum of the header.
         byte[] header = HexFormat.of().parseHex("1f8b081e000000000003" + "02000000" + "6e00" + "6300");
@@ -119,14 +119,14 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void emptyMembersDoNotExhaustTheStack() throws IOException {
+    void manyEmptyGzipMembersDoNotOverflowTheStack() throws IOException {
         byte[] empty = joined(Collections.nCopies(50_000, gzip(new byte[0])).toArray(byte[][]::new));
 
         assertThat(payload(joined(empty, gzip(new byte[7])), "").bytes()).hasSize(7);
     }
 
     @Test
-    void noPartOfADeflateBodyIsDropped() throws IOException {
+    void concatenatedDeflateStreamsAreDecodedAndTrailingGarbageIsRejected() throws IOException {
         byte[] stream = zlib("ab", new Deflater());
         Deflater withDictionary = new Deflater();
         withDictionary.setDictionary(stream);
@@ -139,13 +139,13 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void snappyHasLiteralsAndThreeKindsOfCopies() {
+    void decodesSnappyLiteralsAndAllThreeCopyTypes() {
         assertThat(snappy("0b 046162 0502 060700 0702000000")).isEqualTo("abababaabab");
         assertThat(snappy("3d f0 3c" + "78".repeat(61))).isEqualTo("x".repeat(61));
     }
 
     @Test
-    void snappyThatLeavesItsArraysIsRefused() {
+    void snappyWithOutOfBoundsLengthOrOffsetIsRejected() {
         for (String each :
                 List.of("", "80", "02 0061", "01 046162", "02 0461", "05 0061 0102", "05 0061 0100", "02 0061 0101")) {
             assertRefused(ErrorCode.MALFORMED, () -> snappy(each));
@@ -153,7 +153,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void requestsShareOneBudgetAndGiveItBack() {
+    void requestsShareOneHeapBudgetAndReleaseItOnClose() {
         IngestHeapBudget budget = new IngestHeapBudget(100);
         IngestHeapBudget.Reservation first = budget.newReservation(new FakeRequestHeap(100));
         IngestHeapBudget.Reservation second = budget.newReservation(new FakeRequestHeap(100));
@@ -170,7 +170,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void largeRequestsAlsoNeedTheHeapOfTheServer() {
+    void largeRequestsAlsoReserveFromServerWideHeapBudget() {
         IngestHeapBudget budget = new IngestHeapBudget(100);
         FakeRequestHeap server = new FakeRequestHeap(50);
         IngestHeapBudget.Reservation share = budget.newReservation(server);

@@ -21,7 +21,7 @@ class GelfDecoderTest {
     }
 
     @Test
-    void messageIsTheSameWithGzipAndZlib() throws IOException {
+    void decodesPlainGzipAndZlibMessagesIdentically() throws IOException {
         byte[] json = """
             {"version":"1.1","host":"web1","short_message":"failed","full_message":"failed\\n\\tat Shop.pay\\n",
              "timestamp":1767225600.123,"level":3,"_order":17,"_logger_name":"shop","_none":null}
@@ -41,14 +41,14 @@ class GelfDecoderTest {
     }
 
     @Test
-    void fullMessageFollowsAShortOneThatItDoesNotRepeat() {
+    void distinctFullMessageIsAppendedToShortMessage() {
         assertThat(decode("{\"short_message\":\"failed\",\"full_message\":\"Trace\"}")
                         .text())
                 .isEqualTo("failed\nTrace");
     }
 
     @Test
-    void timestampThatIsNoTimeBecomesAnAttribute() {
+    void invalidTimestampIsKeptAsAttribute() {
         for (String each : List.of("today", "1767225600123")) {
             assertThat(decode("{\"short_message\":\"up\",\"timestamp\":\"" + each + "\"}"))
                     .isEqualTo(new RawLogLine("up", "", 0, Map.of("timestamp", each), false));
@@ -56,7 +56,7 @@ class GelfDecoderTest {
     }
 
     @Test
-    void otherDataIsRefused() {
+    void malformedOrOversizedMessageIsRejected() {
         for (String each : List.of("", "text", "x", "[]", "{\"host\":\"web1\"}", "{\"short_message\":\"a\"} b")) {
             assertRefused(ErrorCode.MALFORMED, () -> decode(each));
         }

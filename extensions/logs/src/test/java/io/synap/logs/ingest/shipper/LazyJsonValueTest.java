@@ -30,7 +30,7 @@ class LazyJsonValueTest {
     }
 
     @Test
-    void readsWhatJacksonWrites() {
+    void parsesRandomJsonWrittenByJackson() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         int[] symbols = "\"\\/{}[],: \n\t\0auñ€😀".codePoints().toArray();
@@ -49,7 +49,7 @@ class LazyJsonValueTest {
     }
 
     @Test
-    void badStringsAndDeepNestingLeaveTheirNeighboursReadable() {
+    void invalidStringsAndDeepNestingDoNotAffectSiblingElements() {
         String deep = "[".repeat(100_000) + "]".repeat(100_000);
         byte[] json = ("[\"caf\u00e9\", \"C:\\dir\t\\u12\", " + deep + ", \"\\u0041\"]").getBytes(ISO_8859_1);
 
@@ -57,7 +57,7 @@ class LazyJsonValueTest {
     }
 
     @Test
-    void longStringIsDecodedOnlyFarEnoughToBeCut() {
+    void longStringDecodingStopsJustPastTheLineLimit() {
         assertThat(of("\"" + "\\u00e9".repeat(200_000) + "\"").text().length())
                 .isBetween(LogLineReader.LINE_BYTES_MAX + 1, LogLineReader.LINE_BYTES_MAX + 10);
     }

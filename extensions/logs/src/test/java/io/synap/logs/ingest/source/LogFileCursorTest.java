@@ -19,7 +19,7 @@ class LogFileCursorTest {
         return ByteBuffer.wrap(text.getBytes(UTF_8));
     }
 
-    /** Reads as after a restart. */
+    /** Continues reading the file from the cursor, as after a restart. */
     private LogFileCursor read(LogFileCursor cursor, String file) {
         LogFileCursor stored = SnakeCaseJson.read(SnakeCaseJson.write(cursor), LogFileCursor.class);
         ByteBuffer chunk = bytes(file.substring((int) stored.chunkStart()));
@@ -28,7 +28,7 @@ class LogFileCursorTest {
     }
 
     @Test
-    void exportThatGrowsByteByByteGivesEachEntryOnce() {
+    void csvOrJsonFileGrowingByteByByteYieldsEachEntryOnce() {
         String array = "[\n" + (ENTRY + ",\n").repeat(59) + ENTRY + "]";
         for (String file : List.of("level;msg\n" + ROW.repeat(60), array, "{\n\"events\":" + array + "}")) {
             lines.clear();
@@ -41,14 +41,14 @@ class LogFileCursorTest {
     }
 
     @Test
-    void writerMayReplaceTheClosingBracket() {
+    void readsJsonArrayEntryAppendedOverTheClosingBracket() {
         var _ = read(read(LogFileCursor.START, "[" + ENTRY + "]\n"), "[" + ENTRY + "," + ENTRY + "]\n");
 
         assertThat(lines).containsExactly(ENTRY, ENTRY);
     }
 
     @Test
-    void positionAtTheEndKnowsTheHeader() {
+    void cursorStartingAtEndOfFileUsesTheCsvHeader() {
         String file = "level;msg\n" + ROW.repeat(200);
 
         var _ = read(LogFileCursor.atEnd(bytes(file), bytes(file.substring(1000)), 1000), file + ROW);

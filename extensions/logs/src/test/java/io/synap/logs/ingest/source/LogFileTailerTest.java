@@ -39,7 +39,10 @@ class LogFileTailerTest {
     private @Nullable LogFileTailer follower;
     private String name = "app.log";
     private boolean fromEnd;
-    /** Also the time of the files, so that their order does not depend on the speed of the test. */
+    /**
+     * The simulated time. It is also used as the modification time of files, so that their order does not depend on
+     * test speed.
+     */
     private long nowMillis = 1_000_000;
 
     LogFileTailerTest(@TempDir Path root) throws IOException {
@@ -79,7 +82,7 @@ class LogFileTailerTest {
         Files.setLastModifiedTime(path, FileTime.fromMillis(++nowMillis));
     }
 
-    /** As logrotate does it. */
+    /** Rotates the log like logrotate, with copytruncate or by renaming. */
     private void rotate(boolean byCopy) throws IOException {
         int count = 0;
         while (Files.exists(folder.resolve("app.log." + (count + 1)))) {
@@ -98,7 +101,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aLineIsReadWhenItIsCompleteAlsoInAFileThatAppearsLater() throws IOException {
+    void tailerWaitsForMissingFileAndReadsOnlyCompleteLines() throws IOException {
         fromEnd = true;
         assertThat(follow().status().reason()).contains("does not exist");
         append("app.log", "one\r\ntw");
@@ -114,7 +117,7 @@ class LogFileTailerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 100_000})
-    void fromTheEndMeansAfterTheLastCompleteLine(int lines) throws IOException {
+    void tailFromEndStartsAfterLastCompleteLine(int lines) throws IOException {
         append("app.log.1", "rotated\n");
         append("app.log", "old\n".repeat(lines) + "ha");
         fromEnd = true;
@@ -147,7 +150,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aHoleEndsALineAndHidesNone() throws IOException {
+    void runOfNulBytesEndsTheLineWithoutLosingLaterLines() throws IOException {
         append("app.log", "torn" + "\0".repeat(70_000) + "after the crash\n");
         follow();
 
@@ -156,7 +159,7 @@ class LogFileTailerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void copiesThatAllStartWithAHoleAreToldApart(boolean readsTheEmptyFile) throws IOException {
+    void distinguishesRotatedCopiesThatAllStartWithNulBytes(boolean readsTheEmptyFile) throws IOException {
         append("app.log", "\0".repeat(1000) + "one\n");
         follow();
         rotate(true);
@@ -172,7 +175,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aTruncationIsNoticedWhenOnlyAHoleWasRead() throws IOException {
+    void detectsTruncationWhenOnlyNulBytesWereConsumed() throws IOException {
         append("app.log", "\0".repeat(1000) + "on");
         follow();
         append("app.log", "e\n");
@@ -184,7 +187,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aCopyIsNotReadAgainWhenLinesWereReadBeforeTheTruncation() throws IOException {
+    void readBetweenCopyAndTruncateDoesNotDuplicateLines() throws IOException {
         append("app.log", "\0".repeat(1000) + "one\n");
         follow();
         append("app.log.1", Files.readAllBytes(folder.resolve("app.log")));
@@ -198,7 +201,7 @@ class LogFileTailerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void rotatedFilesWithTheSameLongTitleAreToldApart(boolean byCopy) throws IOException {
+    void distinguishesRotatedFilesWithIdenticalLongHeader(boolean byCopy) throws IOException {
         String title = "=".repeat(LogFileCursor.CHECKED_BYTES);
         append("app.log", title + "\nthe longest\n");
         follow();
@@ -226,7 +229,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void anExportThatGrowsBeyondOneCommitIsReadToItsEnd() throws IOException {
+    void csvGrowthLargerThanOneCommitIsReadCompletely() throws IOException {
         // Each row repeats the names, in which JSON needs six characters for a control character.
         append("app.log", "message" + (",a" + "\1".repeat(126) + "z").repeat(20) + "\n");
         follow();
@@ -300,7 +303,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void theEncodingOfTheStartHoldsForLaterLines() throws IOException {
+    void detectedEncodingIsKeptForLinesAppendedAfterRestart() throws IOException {
         append("app.log", "\uFEFFone\r\n".getBytes(UTF_16LE));
         follow();
         stop();
@@ -327,7 +330,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aPatternFollowsEachFileButNoLinkOutOfTheAllowedFolders() throws IOException {
+    void globTailsAllMatchesExceptSymlinksOutOfAllowedDirectories() throws IOException {
         name = "*.log";
         append("a.log", "a1\n");
         append("notes.txt", "no\n");
@@ -341,7 +344,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void theNewestFileIsFollowedWhenFilesWithDatesPileUp() throws IOException {
+    void newestFileIsTailedWhenDatedFilesExceedFileLimit() throws IOException {
         name = "app-*.log";
         List<String> written = new ArrayList<>();
         for (int day = 0; day < LogFileFinder.FILES_MAX + 5; day++) {
@@ -357,7 +360,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void noLineIsLostOrRepeatedWhenMoreFilesAreInUseThanASourceFollows() throws IOException {
+    void noLineIsLostOrDuplicatedWhenActiveFilesExceedFileLimit() throws IOException {
         name = "*.log";
         for (int round = 0; round < 3; round++) {
             for (int file = 0; file < 3 * LogFileFinder.FILES_MAX; file++) {
@@ -373,7 +376,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aFolderThatHasBecomeALinkAfterTheCheckIsNotEntered() throws IOException {
+    void openRejectsPathThroughSymlinkedDirectory() throws IOException {
         Path outside = Files.createDirectory(root.resolve("outside"));
         Files.writeString(outside.resolve("app.log"), "no\n");
         Files.createSymbolicLink(folder.resolve("link"), outside);

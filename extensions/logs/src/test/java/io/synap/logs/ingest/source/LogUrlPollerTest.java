@@ -58,7 +58,7 @@ class LogUrlPollerTest {
         "http://[2001:db8::1]:80/, 2001:db8::1, true",
         "http://[2001:db8::1]:80/, 2001:db8::1:80, false"
     })
-    void aHostMustBeListed(String url, String entry, boolean isAllowed) {
+    void urlHostAndPortMustMatchAllowlist(String url, String entry, boolean isAllowed) {
         Throwable refusal = catchThrowable(
                 () -> FakeLogSourceSink.allowing(List.of(), List.of(entry)).check(source(url)));
 
@@ -80,7 +80,7 @@ class LogUrlPollerTest {
                 "64:ff9b::a9fe:9",
                 "2002:a9fe:9::"
             })
-    void aSpecialAddressMustBeListedItself(String address) throws IOException {
+    void specialPurposeIpAddressNeedsItsOwnAllowlistEntry(String address) throws IOException {
         network.addresses = List.of(address);
         assertThatThrownBy(() -> poll("one\n")).hasMessageContaining("special address");
         assertThat(network.requests).isEmpty();
@@ -92,7 +92,7 @@ class LogUrlPollerTest {
     }
 
     @Test
-    void eachRequestGoesToTheAddressThatWasJustChecked() throws IOException {
+    void eachPollRevalidatesDnsAndConnectsToTheValidatedAddress() throws IOException {
         network.addresses = List.of("169.254.0.9", "10.0.0.7");
         poll("");
         network.addresses = List.of("169.254.0.9");
@@ -104,7 +104,7 @@ class LogUrlPollerTest {
     }
 
     @Test
-    void linesOfTheAnswerBeforeAreNotRepeated() throws IOException {
+    void linesOverlappingThePreviousResponseAreDeduplicated() throws IOException {
         poll("a\nb\n", "a\nb\n", "a\nb\nb\nc\n", "b\nc\nd\n", "count 1", "count 12", "", "count 12");
 
         assertThat(project.texts).containsExactly("a", "b", "b", "c", "d", "count 1", "count 12", "count 12");
@@ -122,7 +122,7 @@ class LogUrlPollerTest {
         "ba ba cba edcb edcb fedc, bacedf",
         "jihgfedcba kjihgfedcba mlkjihgfedc, jihgfedcbakml"
     })
-    void exportGivesEachEntryOnceInEitherOrder(String responses, String expected) throws IOException {
+    void overlappingExportsAreDeduplicatedInAscendingOrDescendingOrder(String responses, String expected) throws IOException {
         for (String each : responses.split(" ", -1)) {
             poller = poller("logs.example");
             poll("{\"took\":" + network.requests.size() + ",\"events\":" + entries(each) + "}");
@@ -133,7 +133,7 @@ class LogUrlPollerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void largeArrayThatGrowsIsNotReadAgain(boolean isFile) throws IOException {
+    void growingLargeJsonArrayIsNotReingested(boolean isFile) throws IOException {
         network.answerHeaders = isFile ? FILE : Map.of();
         List<String> all = IntStream.rangeClosed(0, 3000)
                 .mapToObj(i -> "{\"msg\":\"" + i + "x".repeat(999) + "\"}")
@@ -149,7 +149,7 @@ class LogUrlPollerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void largeArrayWithTheNewestFirstGivesEachEntryOnce(boolean isFile) throws IOException {
+    void largeNewestFirstJsonArrayYieldsEachEntryOnce(boolean isFile) throws IOException {
         network.answerHeaders = isFile ? FILE : Map.of();
         List<String> all = IntStream.range(0, 5000)
                 .mapToObj(i -> "{\"msg\":\"" + "x".repeat(999) + i + "\"}")
@@ -173,7 +173,7 @@ class LogUrlPollerTest {
     }
 
     @Test
-    void theLastLineOfAFileWaitsForOneMoreAnswer() throws IOException {
+    void unterminatedLastLineIsHeldUntilTheNextPoll() throws IOException {
         network.answerHeaders = FILE;
         poll("one\ntw", "one\ntwo\nthree");
         assertThat(project.texts).containsExactly("one", "two");

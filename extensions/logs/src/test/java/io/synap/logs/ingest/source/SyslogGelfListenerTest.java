@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The way of a message from its bytes to its commit. */
+/** Tests syslog and GELF ingestion from the received bytes to the commit. */
 class SyslogGelfListenerTest {
     private static final InetAddress SENDER = InetAddress.ofLiteral("192.0.2.1");
 
@@ -66,7 +66,7 @@ class SyslogGelfListenerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 1000})
-    void eachMessageHasItsOwnFraming(int bytesEachRead) {
+    void framingIsDetectedPerMessage(int bytesEachRead) {
         assertThat(frames("<1>a\n6 <2>b\nc<3>d\0" + "404 not found\n12345678901 <4>e\n<5>last", bytesEachRead))
                 .containsExactly("<1>a", "<2>b\nc", "<3>d", "404 not found", "12345678901 <4>e", "<5>last");
     }
@@ -83,7 +83,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void aLongMessageIsCutAndTheNextOneIsWhole() {
+    void oversizedMessageIsTruncatedWithoutAffectingTheNextMessage() {
         String large = "<1>" + "x".repeat(99_997);
 
         assertThat(frames(large + "\n100000 " + large + "<2>a\n9 <3>b", 5000))
@@ -93,7 +93,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void theEscapesOfRsyslogBecomeLinesAndHostAndProgramAreTheStream() {
+    void decodesRsyslogEscapesAndNamesStreamAfterHostAndProgram() {
         RawLogLine line =
                 SyslogGelfListener.toSyslogLine("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
 
@@ -102,7 +102,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void chunksAreJoinedInAnyOrderForEachSender() {
+    void outOfOrderGelfChunksAreReassembledPerSender() {
         assertThat(chunkAssembler.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
         assertThat(chunkAssembler.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
         assertThat(chunkAssembler.receive(InetAddress.ofLiteral("192.0.2.2"), chunk(1, 0, 2, "x"), 0))
@@ -147,7 +147,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void incompleteMessagesGiveWayToLaterOnes() {
+    void incompleteChunkedMessagesAreEvictedForNewerMessages() {
         for (int id = 0; id < 10_000; id++) {
             assertThat(chunkAssembler.receive(SENDER, chunk(id, 0, 2, "a"), 0)).isNull();
         }
@@ -174,7 +174,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void aFullOutboxDropsDatagramsAndHoldsUpConnectionsUntilItIsClosed() throws InterruptedException {
+    void fullBufferDropsUdpMessagesAndBlocksTcpSendersUntilClose() throws InterruptedException {
         project.backlogFull = true;
         RawLogLine large = RawLogLine.of("x".repeat(1 << 20));
         for (int i = 0; i < 10; i++) {

@@ -19,7 +19,7 @@ class MultipartReaderTest {
         return "--a b\r\nContent-Disposition: form-data; " + parameters + "\r\n\r\n" + content + "\r\n";
     }
 
-    /** The body arrives in pieces of this size. */
+    /** Parses the body in chunks of the given size and returns the file contents by file name. */
     private static Map<String, String> files(String body, int pieceBytes) throws IOException {
         MultipartReader form = new MultipartReader(
                 new ByteArrayInputStream(body.getBytes(UTF_8)) {
@@ -37,7 +37,7 @@ class MultipartReaderTest {
     }
 
     @Test
-    void filesAreFoundHoweverTheBodyIsCut() throws IOException {
+    void extractsFilePartsForAnyChunkSize() throws IOException {
         String nearly = "one\r\n--a\r\n--a c\r\r\n-\n--a b\r\n".repeat(3000);
         String body = "preamble\r\n" + part("name=\"note\"", "no file")
                 + part("name=\"x; filename=no\"; filename=\"grün; %221.log\"", nearly)
@@ -59,7 +59,7 @@ class MultipartReaderTest {
     }
 
     @Test
-    void headersAndPartsAreLimited() {
+    void rejectsOversizedHeadersTooManyPartsAndMissingBoundary() {
         assertThatThrownBy(() -> files(part("name=" + "x".repeat(9000), ""), 4096))
                 .hasMessageContaining("more than 8192 bytes");
         assertThatThrownBy(() -> files(part("name=x", "").repeat(200), 4096))

@@ -56,14 +56,14 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void zerosOfARotationOrACrashDoNotMakeALogBinary() throws IOException {
+    void logWithRunsOfNulBytesIsNotRejectedAsBinary() throws IOException {
         assertThat(lines(("\0".repeat(20_001) + "first\n").getBytes(UTF_8))).containsExactly("first");
         assertThat(lines(("first\n" + "\0".repeat(3000) + "second\n").getBytes(UTF_8)))
                 .containsExactly("first", "second");
     }
 
     @Test
-    void otherContentIsRefusedByItsName() throws IOException {
+    void nonTextUploadIsRejectedWithItsDetectedType() throws IOException {
         byte[] random = new byte[4000];
         new Random(1).nextBytes(random);
         byte[] tar = ("app.log" + "\0".repeat(250) + "ustar\0" + "text\n".repeat(2000)).getBytes(UTF_8);
@@ -78,7 +78,7 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void fileThatExpandsEnormouslyIsRefusedBeforeTheLimit() throws IOException {
+    void gzipBombIsRejectedByCompressionRatio() throws IOException {
         byte[] member = gzip(new byte[1 << 20]);
         ByteArrayOutputStream bomb = new ByteArrayOutputStream();
         for (int i = 0; i < 200; i++) {
@@ -92,7 +92,7 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void failureBetweenTwoMembersOfGzipIsNoEndOfTheFile() throws IOException {
+    void ioErrorBetweenGzipMembersIsNotTreatedAsEof() throws IOException {
         InputStream stalled = new InputStream() {
             @Override
             public int read() throws IOException {
@@ -111,7 +111,7 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void damagedHeaderOfALaterMemberIsNoEndOfTheFile() throws IOException {
+    void corruptHeaderOfSecondGzipMemberIsNotTreatedAsEof() throws IOException {
         byte[] member = gzip("first\n".getBytes(UTF_8));
         byte[] file = Arrays.copyOf(member, 2 * member.length);
         System.arraycopy(member, 0, file, member.length, member.length);
@@ -122,7 +122,7 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void membersAreReadWhateverTheSizeOfAPacket() throws IOException {
+    void multiMemberGzipIsDecodedForAnyReadSize() throws IOException {
         byte[] content = new byte[40_000];
         new Random(1).nextBytes(content);
         ByteArrayOutputStream file = new ByteArrayOutputStream();
@@ -143,7 +143,7 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void limitAppliesAfterDecompression() throws IOException {
+    void uploadSizeLimitAppliesToDecompressedBytes() throws IOException {
         assertThat(lines(gzip("line\n".repeat(20_000).getBytes(UTF_8)))).hasSize(20_000);
         assertThatThrownBy(() -> lines(gzip("line\n".repeat(20_001).getBytes(UTF_8))))
                 .hasMessageContaining("logs.upload_bytes_max");

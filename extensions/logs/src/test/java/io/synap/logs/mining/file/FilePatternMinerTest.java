@@ -74,7 +74,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void eachLineHasThePatternOfTheEnd() throws IOException {
+    void earlyLinesGetTheFinalGeneralizedTemplate() throws IOException {
         String log = "user ann left\nuser bob left\nstopping\nuser cid left\nuser dan left\n";
         assertThat(templates(log))
                 .containsExactly("user <*> left", "user <*> left", "stopping", "user <*> left", "user <*> left");
@@ -82,7 +82,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void templatesStayTextInASpreadsheet() throws IOException {
+    void templatesAreEscapedAgainstCsvInjection() throws IOException {
         assertThat(templates("=SUM(A) now\nsay \"x\", twice\na;b c\n\n"))
                 .containsExactly("'=SUM(A) now", "\"say \"\"<*>\"\", twice\"", "\"a;b c\"", "\"a;b c\"");
     }
@@ -98,7 +98,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void paddedLinesAreEntriesOfTheirOwn() throws IOException {
+    void linesWithLeftPaddedHeaderAreNotContinuations() throws IOException {
         assertThat(templates(" 8 disk is full\n 9 going on\n10 the end\n"))
                 .containsExactly("disk is full", "going on", "the end");
         assertThat(templates("ERROR disk is full\n INFO going on\n\tat Shop.main\n WARN the end\n"))
@@ -128,7 +128,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void textThatOnlyStartsLikeFieldsStaysWhole() throws IOException {
+    void textWithLogfmtOrJsonLikePrefixIsMinedAsPlainText() throws IOException {
         assertThat(templates("""
             id=1 msg=disk is full
             type=LOGIN msg=audit(17.5:9): res=success

@@ -47,7 +47,7 @@ class MiningAccuracyTest {
     }
 
     @Test
-    void aSourceThatDeliversSingleLinesHasTheTimesAndMessagesOfTheFile() throws IOException {
+    void lineByLineParsingAgreesWithWholeFileParsingOnLoghub() throws IOException {
         try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path log :
                     files.filter(each -> each.toString().endsWith("_2k.log")).toList()) {
@@ -69,7 +69,7 @@ class MiningAccuracyTest {
     }
 
     @Test
-    void almostAllLinesAreGroupedAsTheirLabelsSay() throws IOException {
+    void meanGroupingAccuracyOnLoghubExceeds94Percent() throws IOException {
         Map<String, Double> bySet = new TreeMap<>();
         try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path log :

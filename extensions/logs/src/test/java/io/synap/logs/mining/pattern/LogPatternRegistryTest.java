@@ -45,46 +45,46 @@ class LogPatternRegistryTest {
     @Test
     void countsStayExactThroughCrashesEvictionsAndEdits() {
         LOG.log(System.Logger.Level.INFO, "-Dsynap.seed=" + seed);
-        PatternRegistryFixture shelf = new PatternRegistryFixture(250_000);
+        PatternRegistryFixture fixture = new PatternRegistryFixture(250_000);
         List<String> ids = new ArrayList<>();
         List<String> uncommitted = new ArrayList<>();
         int messages = 4_000;
         for (int i = 0; i < messages; i++) {
             uncommitted.add(message());
-            ids.add(shelf.add(uncommitted.getLast(), random.nextLong(2 * NOW), NOW));
+            ids.add(fixture.add(uncommitted.getLast(), random.nextLong(2 * NOW), NOW));
             int dice = random.nextInt(400);
             if (dice < 4) {
-                var _ = shelf.commit();
+                var _ = fixture.commit();
                 uncommitted.clear();
             } else if (dice == 4) {
-                shelf.crash();
-                uncommitted.forEach(shelf::add);
+                fixture.crash();
+                uncommitted.forEach(fixture::add);
             } else if (dice < 12) {
-                editAtRandom(shelf, ids.subList(Math.max(0, i - 300), i + 1));
+                editAtRandom(fixture, ids.subList(Math.max(0, i - 300), i + 1));
             }
-            assertThat(shelf.registry.bytes()).isLessThanOrEqualTo(250_000);
+            assertThat(fixture.registry.bytes()).isLessThanOrEqualTo(250_000);
         }
-        StoredPatternReader stored = shelf.commit();
+        StoredPatternReader stored = fixture.commit();
         long counted = stored.summaries().mapToLong(PatternSummary::count).sum();
-        assertThat(shelf.evictedEntries).isPositive().isEqualTo(messages - counted);
+        assertThat(fixture.evictedEntries).isPositive().isEqualTo(messages - counted);
         stored.summaries().filter(each -> each.count() > 1).forEach(each -> {
             List<JsonNode> counts = stored.details(each.id()).path("timeline").findValues("count");
             assertThat(counts.stream().mapToLong(JsonNode::asLong).sum()).isEqualTo(each.count());
         });
     }
 
-    private void editAtRandom(PatternRegistryFixture shelf, List<String> ids) {
+    private void editAtRandom(PatternRegistryFixture fixture, List<String> ids) {
         String id = any(ids);
-        int changed = shelf.registry.changedCount();
+        int changed = fixture.registry.changedCount();
         try {
-            shelf.edit(any(List.of(
+            fixture.edit(any(List.of(
                     PatternEdit.update(id, null, random.nextBoolean()),
                     PatternEdit.merge(List.of(id, any(ids))),
                     PatternEdit.undoMerge(id),
                     PatternEdit.split(id, 1),
                     PatternEdit.undoSplit(id))));
         } catch (SynapException e) {
-            assertThat(shelf.registry.changedCount()).isEqualTo(changed);
+            assertThat(fixture.registry.changedCount()).isEqualTo(changed);
         }
     }
 
@@ -94,66 +94,66 @@ class LogPatternRegistryTest {
         long chosen = Long.getLong("synap.seed", 7);
         random.setSeed(chosen);
         LOG.log(System.Logger.Level.INFO, "-Dsynap.seed=" + chosen);
-        PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 24);
+        PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 24);
         Map<String, String> ids = new LinkedHashMap<>();
         for (int round = 0; round < 4; round++) {
             for (int i = 0; i < 30 << round; i++) {
                 String message = message();
-                ids.putIfAbsent(message, shelf.add(message));
+                ids.putIfAbsent(message, fixture.add(message));
             }
             Map<String, String> present = new LinkedHashMap<>();
             // A known message can still widen a pattern, which then takes earlier messages.
             Map<String, String> before;
             do {
                 before = Map.copyOf(present);
-                ids.keySet().forEach(message -> present.put(message, shelf.add(message)));
+                ids.keySet().forEach(message -> present.put(message, fixture.add(message)));
             } while (!present.equals(before));
-            shelf.restart();
+            fixture.restart();
             present.forEach(
-                    (message, id) -> assertThat(shelf.add(message)).as(message).isEqualTo(id));
+                    (message, id) -> assertThat(fixture.add(message)).as(message).isEqualTo(id));
         }
-        StoredPatternReader stored = shelf.commit();
-        ids.forEach((message, id) -> assertThat(stored.ids(shelf.add(message))).contains(id));
+        StoredPatternReader stored = fixture.commit();
+        ids.forEach((message, id) -> assertThat(stored.ids(fixture.add(message))).contains(id));
     }
 
     @Test
-    void aRestoredRegistryKnowsContextsAndValuesOfSeveralTokens() {
-        PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 20);
-        String wide = shelf.add("opened for user ann at 10.0.0.1 today");
+    void restoredRegistryKeepsVariableContextsAndMultiTokenValues() {
+        PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
+        String wide = fixture.add("opened for user ann at 10.0.0.1 today");
         for (int i = 0; i < 100; i++) {
-            shelf.add("opened for user " + word(random) + " at 10.0.0.1 today");
+            fixture.add("opened for user " + word(random) + " at 10.0.0.1 today");
         }
-        shelf.restart();
+        fixture.restart();
 
-        assertThat(shelf.add("opened for user zoe at LOCAL(0) today")).isEqualTo(wide);
-        assertThat(shelf.details(wide).at("/variables/1/top/1/value").asText()).isEqualTo("LOCAL(0)");
-        assertThat(shelf.add("closed for user ann")).isEqualTo(shelf.add("closed for user bob"));
+        assertThat(fixture.add("opened for user zoe at LOCAL(0) today")).isEqualTo(wide);
+        assertThat(fixture.details(wide).at("/variables/1/top/1/value").asText()).isEqualTo("LOCAL(0)");
+        assertThat(fixture.add("closed for user ann")).isEqualTo(fixture.add("closed for user bob"));
     }
 
     @Test
-    void aWidePatternIsFoundAmongThousandsOfTheSameLayout() {
-        PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 24);
-        String id = shelf.add("user ann has left");
-        NAMES.forEach(name -> shelf.add("user " + name + " has left"));
+    void generalizedPatternMatchesAmongManyPatternsOfSameTokenCount() {
+        PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 24);
+        String id = fixture.add("user ann has left");
+        NAMES.forEach(name -> fixture.add("user " + name + " has left"));
         for (int i = 0; i < 1_000; i++) {
-            shelf.add(String.join(" ", word(random), word(random), word(random), word(random)));
+            fixture.add(String.join(" ", word(random), word(random), word(random), word(random)));
         }
-        assertThat(shelf.add("user zoe has left")).isEqualTo(id);
+        assertThat(fixture.add("user zoe has left")).isEqualTo(id);
     }
 
     @Test
-    void aMergeByTheMinerKeepsTheIdsAndMakesValuesOfTheWords() {
-        PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 20);
-        String ann = shelf.add("guest ann paid 1", NOW + 5, NOW);
-        String bob = shelf.add("guest bob paid 2", NOW - 5, NOW);
-        shelf.registry.add("guest bob paid 3", NOW, NOW, "error", "ERROR guest bob paid 3");
-        shelf.restart();
-        String cid = shelf.add("guest cid paid 4");
-        shelf.add("guest dan paid 5");
+    void automaticMergeKeepsIdsAndRecordsDifferingTokensAsVariableValues() {
+        PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
+        String ann = fixture.add("guest ann paid 1", NOW + 5, NOW);
+        String bob = fixture.add("guest bob paid 2", NOW - 5, NOW);
+        fixture.registry.add("guest bob paid 3", NOW, NOW, "error", "ERROR guest bob paid 3");
+        fixture.restart();
+        String cid = fixture.add("guest cid paid 4");
+        fixture.add("guest dan paid 5");
 
-        JsonNode pattern = shelf.details(bob);
-        assertThat(shelf.stored).containsOnlyKeys(ann);
-        assertThat(shelf.commit().ids(cid)).containsExactlyInAnyOrder(ann, bob, cid);
+        JsonNode pattern = fixture.details(bob);
+        assertThat(fixture.stored).containsOnlyKeys(ann);
+        assertThat(fixture.commit().ids(cid)).containsExactlyInAnyOrder(ann, bob, cid);
         assertThat(pattern.path("template").asText()).isEqualTo("guest <*> paid <*>");
         assertThat(pattern.path("first_seen_ms").asLong()).isEqualTo(NOW - 5);
         assertThat(pattern.path("last_seen_ms").asLong()).isEqualTo(NOW + 5);
@@ -206,27 +206,27 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void aFloodOfDistinctMessagesLeavesRepeatedAndEditedPatterns() {
-        PatternRegistryFixture shelf = new PatternRegistryFixture(200_000);
-        shelf.add("this happens once");
-        shelf.add("backup 1 is done");
-        shelf.add("backup 2 is done");
-        shelf.edit(PatternEdit.update(shelf.add("the disk is on fire"), "fire", null));
+    void repeatedAndEditedPatternsSurviveEvictionByUniqueMessages() {
+        PatternRegistryFixture fixture = new PatternRegistryFixture(200_000);
+        fixture.add("this happens once");
+        fixture.add("backup 1 is done");
+        fixture.add("backup 2 is done");
+        fixture.edit(PatternEdit.update(fixture.add("the disk is on fire"), "fire", null));
         for (int i = 0; i < 2_000; i++) {
-            shelf.add(word(random) + " " + word(random));
-            assertThat(shelf.registry.bytes()).isLessThanOrEqualTo(200_000);
+            fixture.add(word(random) + " " + word(random));
+            assertThat(fixture.registry.bytes()).isLessThanOrEqualTo(200_000);
         }
-        assertThat(shelf.registry.takeChanges().evicted()).isGreaterThan(1_500);
-        shelf.add("backup 3 is done");
-        shelf.add("the disk is on fire");
-        shelf.add("this happens once");
-        assertThat(shelf.counts())
+        assertThat(fixture.registry.takeChanges().evicted()).isGreaterThan(1_500);
+        fixture.add("backup 3 is done");
+        fixture.add("the disk is on fire");
+        fixture.add("this happens once");
+        assertThat(fixture.counts())
                 .isEqualTo(Map.of("backup <*> is done", 3L, "the disk is on fire", 2L, "this happens once", 1L));
     }
 
     @Test
     @Tag("nightly")
-    void aHundredThousandPatternsTakeAboutAsMuchHeapAsItSays() {
+    void memoryEstimateFor100000PatternsIsWithin30PercentOfHeapUsage() {
         long before = heapBytes();
         LogPatternRegistry registry = new LogPatternRegistry(84 << 20);
         for (int i = 0; i < 100_000; i++) {
@@ -251,36 +251,36 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void fieldsOfALaterVersionAreSkipped() {
-        PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 20);
-        String id = shelf.add("order 17 is paid");
-        var _ = shelf.commit();
+    void unknownFieldsInStoredPatternAreIgnored() {
+        PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
+        String id = fixture.add("order 17 is paid");
+        var _ = fixture.commit();
         ObjectNode later = SnakeCaseJson.MAPPER.createObjectNode();
         later.putObject("before").put("head", 1);
-        later.setAll(SnakeCaseJson.read(requireNonNull(shelf.stored.get(id)), ObjectNode.class));
+        later.setAll(SnakeCaseJson.read(requireNonNull(fixture.stored.get(id)), ObjectNode.class));
         later.withObjectProperty("head").put("more", 1);
         later.withObjectProperty("mined").put("more", 1);
-        shelf.stored.put(id, SnakeCaseJson.write(later));
-        assertThat(shelf.counts()).containsEntry("order <*> is paid", 1L);
+        fixture.stored.put(id, SnakeCaseJson.write(later));
+        assertThat(fixture.counts()).containsEntry("order <*> is paid", 1L);
 
-        shelf.crash();
-        shelf.add("order 18 is paid");
-        assertThat(shelf.counts()).containsEntry("order <*> is paid", 2L);
+        fixture.crash();
+        fixture.add("order 18 is paid");
+        assertThat(fixture.counts()).containsEntry("order <*> is paid", 2L);
     }
 
     @Test
-    void theStoredFormOfHugeEntriesIsBounded() {
-        PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 20);
+    void serializedPatternSizeIsBoundedForHugeMessages() {
+        PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
         for (int i = 0; i < 300; i++) {
             StringBuilder message = new StringBuilder();
             for (int field = 0; field < 30; field++) {
                 message.append(" key").append((char) ('a' + field % 26)).append(" /");
                 message.append(word(random).repeat(20));
             }
-            shelf.add(message + "x".repeat(60_000), random.nextLong(), NOW);
+            fixture.add(message + "x".repeat(60_000), random.nextLong(), NOW);
         }
-        var _ = shelf.commit();
-        assertThat(shelf.stored.values())
+        var _ = fixture.commit();
+        assertThat(fixture.stored.values())
                 .singleElement()
                 .satisfies(each -> assertThat(each.length).isLessThan(50_000));
     }

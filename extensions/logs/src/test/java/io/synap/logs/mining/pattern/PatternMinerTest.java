@@ -31,7 +31,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void theFourthWordAtAPositionMakesItAVariable() {
+    void fourDistinctTokensAtOnePositionBecomeAVariable() {
         LogPattern first = add("guest ann has left");
         String id = first.id();
         LogPattern second = add("guest bob has left");
@@ -46,7 +46,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void theFirstWordAndSeveralPositionsNeedEightWords() {
+    void leadingOrMultipleVariablesNeedEightDistinctValues() {
         for (String format : List.of("% has logged in", "copy from % to % is done")) {
             addNames(format, 0, 7);
         }
@@ -58,7 +58,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void aSingleConstantWordNeedsSixteenAndNoneNeverMerges() {
+    void twoTokenMessagesMergeAtSixteenValuesAndOneTokenMessagesNever() {
         addNames("removing %", 0, 15);
         assertThat(templates()).hasSize(15);
         addNames("removing %", 15, 16);
@@ -68,7 +68,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void aWordInThePlaceOfAVariableIsOne() {
+    void plainWordMatchesAnExistingVariablePosition() {
         add("connected to 10.0.0.1 at once");
         add("connected to localhost at once");
         add("connected to LOCAL(0) at once");
@@ -97,7 +97,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void aMessageCodeNamesTheStatementAlsoInTheHeader() {
+    void messageCodeInHeaderDeterminesThePattern() {
         for (String line : List.of("1: Built inbound link", "1: Built outbound fast link", "2: Built inbound link")) {
             miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line, Map.of());
         }
@@ -120,7 +120,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void requestsInAttributesCountIfTheMessageSaysNothingElse() {
+    void httpAttributesRefineThePatternOnlyForGenericMessages() {
         for (String message : List.of("handled request", "request has no session")) {
             for (String status : List.of("200", "204", "502")) {
                 miner.add(message, "", Map.of("req.method", "GET", "req.url", "/orders/" + status, "status", status));
@@ -134,7 +134,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void manyDifferentSegmentsAreAParameter() {
+    void highCardinalityPathSegmentBecomesAVariable() {
         addNames("GET /api/% 200", 0, 16);
         Random random = new Random(1);
         for (int i = 0; i < 500; i++) {
@@ -154,7 +154,7 @@ class PatternMinerTest {
         the cluster is % again | ACTIVE | CLOSED
         closing Box{owner=%, size=<*>} | ann | bob
         """)
-    void twoWordsSufficeWhereAValueIsLikely(String format, String one, String other) {
+    void twoDistinctValuesCreateAVariableInLikelyValuePositions(String format, String one, String other) {
         String first = format.replace("%", one);
         assertThat(add(first.replace("<*>", "1")).template()).isEqualTo(first.replace("7", "<*>"));
         add(format.replace("%", other).replace("<*>", "1"));
@@ -181,12 +181,12 @@ class PatternMinerTest {
         the replica set: % | new peer found | no peer left
         cannot send: % 5 times | lost peer | will retry
         """)
-    void differentEventsStayApart(String format, String one, String other) {
+    void messagesForDifferentEventsKeepSeparatePatterns(String format, String one, String other) {
         assertThat(add(format.replace("%", one))).isNotSameAs(add(format.replace("%", other)));
     }
 
     @Test
-    void anErrorTextWithItsOwnVariablesNeverJoinsEarlierOnes() {
+    void errorDetailsContainingVariablesKeepSeparatePatterns() {
         List<String> texts =
                 List.of("card 7 was declined", "no answer from 7", "cart 7 is empty", "disk 7 has no space left");
         texts.forEach(each -> add("the request has failed: " + each));
@@ -194,7 +194,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void valuesOfOneVariableAreValuesElsewhere() {
+    void knownVariableValuesAreRecognizedInOtherPatterns() {
         addNames("mail to % sent", 0, 2);
         add("mail to nobody bounced");
         add("mail to ann bounced");
@@ -212,7 +212,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void aRestoredMinerKnowsTheValues() {
+    void restoredMinerRecognizesKnownVariableValues() {
         addNames("guest % has left", 0, 4);
         PatternMiner next = new PatternMiner(1 << 20, ended::add);
         miner.patterns().forEach(pattern -> next.restore(pattern.hash(), pattern.tokenizedTemplate(), pattern.toStored()));
@@ -220,9 +220,9 @@ class PatternMinerTest {
         assertThat(next.add("mail to dan sent", 0).template()).isEqualTo("mail to <*> sent");
     }
 
-    /** Programs keep ids, so a later version must give the same. */
+    /** Clients store pattern IDs, so they must stay stable across versions. */
     @Test
-    void anIdFollowsFromTheMessageAlone() {
+    void patternIdIsAStableFunctionOfTheMessage() {
         assertThat(add("Listening on port 15500").id()).isEqualTo("pba61d64f2e447bd2");
     }
 
@@ -243,7 +243,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void mergedPatternsCountForTheMemory() {
+    void mergedPatternsCountTowardTheMemoryLimit() {
         List<WeakReference<LogPattern>> merged = new ArrayList<>();
         int bytesMax = 500_000;
         PatternMiner small = new PatternMiner(bytesMax, pattern -> merged.add(new WeakReference<>(pattern)));
@@ -260,7 +260,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void aNameWithANumberIsNoOtherWord() {
+    void numberedNamesShareAPatternThatOtherWordsDoNotMatch() {
         assertThat(add("vm1 is down")).isSameAs(add("vm2 is down")).isNotSameAs(add("wm is down"));
     }
 

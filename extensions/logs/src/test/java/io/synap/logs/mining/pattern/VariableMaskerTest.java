@@ -43,12 +43,12 @@ class VariableMaskerTest {
         cafe\u0301-7 is open => <*> is open
         用户42登录 => 用户<*>登录
         """)
-    void variablesAreRecognized(String message, String template) {
+    void numbersIdsAndAddressesAreMasked(String message, String template) {
         assertThat(masked(message)).isEqualTo(template);
     }
 
     @Test
-    void onlyTheStartOfALongMessageCounts() {
+    void longMessageIsTruncatedAtTokenOrCharacterLimit() {
         String start = "a b ".repeat(LogMessageTokens.COUNT_MAX / 2);
         assertThat(masked(start + "more")).isEqualTo(start.strip());
         assertThat(masked("large " + "1".repeat(VariableMasker.CHARS_MAX) + " more"))

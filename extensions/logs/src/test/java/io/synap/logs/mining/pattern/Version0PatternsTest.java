@@ -66,7 +66,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void anAuditRecordFindsThePatternOfItsEnd() {
+    void auditRecordMatchesLegacyPatternStoredWithoutItsPrefix() {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "avc: denied { search } for pid=1");
         String line = "type=AVC msg=audit(1772360109.202:4): avc: denied { search } for pid=7";
@@ -74,7 +74,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void aStoredGenericMessageKeepsItsRequests() {
+    void legacyGenericPatternIsNotSplitByHttpRoute() {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "handled request");
         for (String path : List.of("/a", "/b")) {

@@ -16,9 +16,9 @@ class IndexRefreshCoordinatorTest {
 
     private final IndexRefreshCoordinator coordinator = new IndexRefreshCoordinator(Duration.ZERO);
 
-    /** As with unreadable history, which the indexer retries only after a minute. */
+    /** This state occurs when stream history is unreadable, because the indexer retries only after a minute. */
     @Test
-    void viewThatIsFarBehindButNotStaleIsReturnedAtOnce() {
+    void laggingViewIsReturnedWithoutWaitingIfNotMarkedStale() {
         coordinator.markStale();
         coordinator.publish(LogIndexView.NONE);
 
@@ -26,7 +26,7 @@ class IndexRefreshCoordinatorTest {
     }
 
     @Test
-    void recentViewThatIsFarBehindIsReturnedAtOnce() {
+    void laggingViewIsReturnedWithoutWaitingIfRecentlyRefreshed() {
         IndexRefreshCoordinator recent = new IndexRefreshCoordinator(WAIT);
         recent.publish(LogIndexView.NONE);
         recent.markStale();
@@ -36,7 +36,7 @@ class IndexRefreshCoordinatorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void staleViewThatIsFarBehindIsRefreshedOnce(boolean hasCaughtUp) throws Exception {
+    void staleLaggingViewIsRefreshedOnce(boolean hasCaughtUp) throws Exception {
         coordinator.publish(LogIndexView.NONE);
         coordinator.markStale();
         LogIndexView refreshed = new LogIndexView(Map.of("shop", ProjectCoverage.NONE));

@@ -18,7 +18,7 @@ class ProjectCoverageTest {
     }
 
     @Test
-    void offsetsThatACrashHasSkippedAreNoLag() {
+    void offsetsSkippedAfterCrashDoNotCountAsIndexLag() {
         RoomInfo room = new RoomInfo(
                 "records",
                 1,
@@ -32,11 +32,11 @@ class ProjectCoverageTest {
                 Optional.empty(),
                 RoomSettings.unchanged());
 
-        assertThat(indexedUpTo(590).behind(room)).isEqualTo(15);
-        assertThat(indexedUpTo(SKIPPED + 605).behind(room)).isZero();
-        assertThat(ProjectCoverage.NONE.behind(room)).isEqualTo(605);
-        assertThat(indexedUpTo(SKIPPED + 605).has(room)).isTrue();
+        assertThat(indexedUpTo(590).unindexedEventCount(room)).isEqualTo(15);
+        assertThat(indexedUpTo(SKIPPED + 605).unindexedEventCount(room)).isZero();
+        assertThat(ProjectCoverage.NONE.unindexedEventCount(room)).isEqualTo(605);
+        assertThat(indexedUpTo(SKIPPED + 605).isCaughtUpWith(room)).isTrue();
         // The crash has removed events that are indexed.
-        assertThat(indexedUpTo(610).has(room)).isFalse();
+        assertThat(indexedUpTo(610).isCaughtUpWith(room)).isFalse();
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class LogQlCorpusTest {
     @Test
-    void validQueriesParseAndInvalidOnesAreRefusedAtTheirMistake() {
+    void validQueriesParseAndInvalidQueriesReportErrorPosition() {
         assertThat(LogQlCorpus.queries()).hasSizeGreaterThan(150);
         assertSoftly(softly -> LogQlCorpus.queries().forEach(query -> {
             if (query.error().isEmpty()) {
@@ -28,7 +28,7 @@ final class LogQlCorpusTest {
     }
 
     @Test
-    void pipelinesGiveTheirResults() {
+    void pipelinesProduceExpectedLinesAndLabels() {
         assertThat(LogQlCorpus.runs()).hasSizeGreaterThan(50);
         assertSoftly(softly -> LogQlCorpus.runs().forEach(run -> {
             InMemoryLineSource lines = new InMemoryLineSource(run.lines().stream()
@@ -46,7 +46,7 @@ final class LogQlCorpusTest {
     }
 
     @Test
-    void operatorsGiveTheirValues() {
+    void operatorsEvaluateToExpectedValues() {
         assertSoftly(softly -> LogQlCorpus.calculations()
                 .forEach((query, value) -> softly.assertThat(new InMemoryLineSource(List.of()).instant(query, 1))
                         .as(query)
@@ -54,7 +54,7 @@ final class LogQlCorpusTest {
     }
 
     @Test
-    void damagedQueriesAreRefusedOrRun() {
+    void fuzzedQueriesSucceedOrFailWithInvalidArgument() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         List<String> queries = Stream.concat(

@@ -33,7 +33,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void limitEndsTheReadingAndIsNoPartialResult() {
+    void lineLimitStopsScanWithoutMarkingResultPartial() {
         LogQueryResult result =
                 LogQlQuery.parse("{app=`api`}").logs(lines, 0, 9 * SECOND, LogQlLineSource.Order.OLDEST_FIRST, 1);
         assertThat(result.lines()).hasSize(1);
@@ -42,7 +42,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void kindsOfLabelsStayApart() {
+    void streamMetadataAndParsedLabelsAreKeptSeparate() {
         LogQueryResult result = logs("{app=`api`} | logfmt | drop size", lines);
         assertThat(result.lines().get(0).metadata()).isEqualTo(Map.of("detected_level", "info", "app_extracted", "x"));
         assertThat(result.lines().get(1).parsed())
@@ -52,7 +52,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void hintHasOnlyTextsThatTheStoredLineMustHave() {
+    void scanPushdownContainsOnlySubstringsRequiredInTheRawLine() {
         LogQlPipeline pipeline = LogQlQuery.parse(
                         "{a=`b`} |= `one` != `no` |= `x` or `y` |~ `(?i)z` | json |~ `t\\.o` | unpack |= `inner`")
                 .pipeline();
@@ -60,7 +60,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void logVolumeOfGrafanaReadsNoLine() {
+    void grafanaLogVolumeQueryIsAnsweredWithoutReadingLines() {
         assertThat(lines.instant(
                         "sum by (level, detected_level) (count_over_time({app=`api`} |= `` | drop __error__ [1m]))",
                         9 * SECOND))
@@ -83,13 +83,13 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void emptyLabelMakesNoSeries() {
+    void emptyLabelIsOmittedFromSeries() {
         assertThat(lines.instant("count_over_time({app=`db`} | logfmt missing [1m])", 9 * SECOND))
                 .isEqualTo("{app=\"db\"} 1");
     }
 
     @Test
-    void absenceHasTheLabelsOfTheSelector() {
+    void absentOverTimeReturnsEqualityLabelsOfSelector() {
         assertThat(lines.instant("absent_over_time({app=`api`, a=~`.*`}[5s])", 8 * SECOND))
                 .isEqualTo("{app=\"api\"} 1");
         assertThat(lines.instant("absent_over_time({app=`api`}[5s])", 8 * SECOND - 1))
@@ -97,7 +97,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void topkChoosesAtEachStep() {
+    void topkIsEvaluatedPerStep() {
         List<LogQlSeries> series = LogQlQuery.parse(
                         "topk(1, sum by (detected_level) (count_over_time({app=`api`}[5s])))")
                 .metrics(lines, QueryTimeSteps.of(SECOND, 3 * SECOND, 2 * SECOND))
@@ -108,7 +108,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void ambiguousPartnersAreRefused() {
+    void ambiguousVectorMatchingIsRejected() {
         String many = "count_over_time({app=`api`}[1m])";
         assertThatThrownBy(() -> lines.instant(many + " / on () vector(1)", 9 * SECOND))
                 .hasMessageContaining("group_left");
@@ -117,7 +117,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void timeLimitGivesAMarkedPart() {
+    void timeoutReturnsResultMarkedPartial() {
         lines.linesInTime = 2;
         LogQueryResult found = logs("{app=`api`}", lines);
         assertThat(found.lines()).hasSize(2);
@@ -158,7 +158,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void regularExpressionsAreLimited() {
+    void oversizedOrExpensiveRegexIsRejected() {
         for (String regex : List.of(
                 "(a{200}){200}",
                 "(?:[(]{200}[)]){200}",
@@ -182,7 +182,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void outputOfStagesIsLimited() {
+    void pipelineStageOutputSizeIsLimited() {
         for (String action : List.of(
                 "repeat 2000000000 `ab`",
                 "repeat 9999 `a` | repeat 9999",
@@ -226,7 +226,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void replacementCountsForEachMatch() {
+    void regexReplaceAllChargesTemplateBudgetPerMatch() {
         String query =
                 "{app=`db`} | line_format `{{regexReplaceAll \"a\" (repeat 100 \"a\") (printf \"$%s\" (repeat 30000"
                         + " \"x\"))}}`";
@@ -235,7 +235,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void labelReplaceHasOneLimitForAllSeries() {
+    void labelReplaceWorkLimitIsSharedAcrossSeries() {
         String query = "label_replace(count_over_time({app=`api`} | logfmt [1m]), `a`, `b`, `id`, `x.{1000}.{1000}`)";
         assertThat(repeated(1, i -> "id=" + i + "a".repeat(60_000)).instant(query, SECOND))
                 .endsWith(" 1");
@@ -245,7 +245,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void linesAndSeriesCountForTheHeapOfTheRequest() {
+    void resultLinesAndSeriesAreChargedToRequestHeapBudget() {
         InMemoryLineSource wide = repeated(10, i -> "id=" + i + "ж".repeat(10_000));
         logs("{app=`api`}", wide);
         assertThat(wide.reservedBytes).isBetween(200_000L, 210_000L);

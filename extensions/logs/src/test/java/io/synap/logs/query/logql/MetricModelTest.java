@@ -41,7 +41,7 @@ final class MetricModelTest {
     private record Model(String text, Function<Long, Map<Map<String, String>, Double>> at) {}
 
     @Test
-    void randomQueriesGiveTheValuesOfTheModel() {
+    void randomMetricQueriesMatchReferenceModel() {
         // Lines lie on the edges of windows, and a nanosecond before and after them.
         for (int i = 0; i < 180; i++) {
             if (random.nextBoolean()) {

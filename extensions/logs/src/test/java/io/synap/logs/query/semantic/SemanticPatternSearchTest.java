@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class SemanticPatternSearchTest {
-    /** The built-in encoder, which remembers what it was asked for. */
+    /** Wraps the built-in encoder and records the texts that it encodes. */
     public static final class Recording implements Encoder {
         private final Encoder inner = new LexicalEmbeddingEncoder();
         private final List<String> texts = new CopyOnWriteArrayList<>();
@@ -82,12 +82,12 @@ class SemanticPatternSearchTest {
         "registerd, usb",
         "连接, chinese"
     })
-    void theBestPatternIsTheFirst(String question, String id) {
+    void mostRelevantPatternRanksFirst(String question, String id) {
         assertThat(ids(search(1 << 20, ENOUGH).find("a", question, 1))).containsExactly(id);
     }
 
     @Test
-    void aSearchEndsAtItsTimeLimitAndSaysSo() {
+    void searchStopsAtTimeLimitAndSetsTimedOutFlag() {
         SemanticPatternSearch hurried =
                 new SemanticPatternSearch(_ -> patterns.stream(), () -> encoder, 0, ENOUGH, Duration.ZERO);
 
@@ -96,13 +96,13 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void whatHasNothingInCommonWithTheQueryIsNotFound() {
+    void unrelatedQueryReturnsNoMatches() {
         assertThat(search(1 << 20, ENOUGH).find("a", "where is the giraffe?", 5).matches())
                 .isEmpty();
     }
 
     @Test
-    void aQueryNeedsAWordAndHasALimit() {
+    void queryWithoutWordsOrOverLengthLimitIsRejected() {
         for (String question : List.of("", " <*> ?", "x".repeat(1001))) {
             assertThatExceptionOfType(SynapException.class)
                     .isThrownBy(() -> search(0, ENOUGH).find("a", question, 5));
@@ -121,7 +121,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void patternsWithoutAVectorAreCountedAndFoundByTheirWordsUntilAThreadHasMadeIt() {
+    void searchFallsBackToKeywordsUntilBackgroundEmbeddingCompletes() {
         SemanticPatternSearch search = search(1 << 20, Duration.ZERO);
 
         SemanticPatternSearch.Result found = search.find("a", "space", 5);
@@ -137,7 +137,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void theBestOfManyPatternsAreKept() {
+    void topResultsContainBestMatchesAmong5000Patterns() {
         IntStream.range(0, 5000)
                 .forEach(i -> patterns.add(PatternFixtures.of("p" + i, "connection of shop " + i + " is open", 1)));
 
@@ -146,7 +146,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void aProjectDisplacesOthersButNotItsOwnVectorsThatAreInUse() {
+    void embeddingCacheEvictsOtherProjectsButNotOwnVectorsInUse() {
         EmbeddingCache embeddingCache = new EmbeddingCache(3500);
         byte[] vector = new byte[1000];
         for (String project : List.of("old", "recent", "new", "new")) {
@@ -167,7 +167,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void aJarInTheFolderProvidesTheEncoder(@TempDir Path folder) throws IOException {
+    void encoderIsLoadedFromPluginJarOrFallsBackToBuiltIn(@TempDir Path folder) throws IOException {
         try (ZipOutputStream jar = new ZipOutputStream(Files.newOutputStream(folder.resolve("own.jar")))) {
             jar.putNextEntry(new ZipEntry("META-INF/services/" + Encoder.class.getName()));
             jar.write(Recording.class.getName().getBytes(UTF_8));

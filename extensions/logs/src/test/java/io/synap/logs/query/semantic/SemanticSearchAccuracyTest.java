@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dsynap.model} that of the model.
  */
 class SemanticSearchAccuracyTest {
-    /** The shares of the queries that have an answer among the first five patterns. */
+    /** The fraction of queries with a relevant pattern in the top five results, for each ranking method. */
     private record Shares(double bm25, double withSynonyms, double vectors, double fused) {}
 
     private static final Pattern LABEL = Pattern.compile(",(E\\d+),");
@@ -42,7 +42,7 @@ class SemanticSearchAccuracyTest {
     private static final Map<String, PatternSummary> PATTERNS = new HashMap<>();
     private static final Map<String, List<String>> TERMS = new HashMap<>();
 
-    /** The ids of the patterns, by a set and the id of an event. */
+    /** Pattern IDs, keyed by Loghub data set and event ID. */
     private static final Map<String, Set<String>> OF_EVENT = new HashMap<>();
 
     @BeforeAll
@@ -113,7 +113,7 @@ class SemanticSearchAccuracyTest {
         return shares;
     }
 
-    /** The first patterns by BM25 as in the textbook, on the same stems. */
+    /** Returns the top patterns by standard BM25, using the same stemmed terms. */
     private static Stream<String> bm25(String question) {
         double average = TERMS.values().stream().mapToInt(List::size).average().orElseThrow();
         Map<String, Double> scores = new TreeMap<>();
@@ -158,7 +158,7 @@ class SemanticSearchAccuracyTest {
     }
 
     @Test
-    void theBuiltInEncoderFindsMoreThanBm25Alone() throws IOException {
+    void hybridSearchWithBuiltInEncoderOutperformsBm25() throws IOException {
         Shares shares = measure("");
 
         assertThat(shares.fused()).isGreaterThan(0.65).isGreaterThan(shares.bm25());
@@ -166,7 +166,7 @@ class SemanticSearchAccuracyTest {
 
     @Test
     @Tag("nightly")
-    void theModelFindsMoreThanBm25Alone() throws IOException {
+    void hybridSearchWithEmbeddingModelOutperformsBm25() throws IOException {
         String folder = System.getProperty("synap.model", "");
         assumeTrue(!folder.isEmpty(), "The embedding model is missing: name its folder with -Dsynap.model");
         Shares shares = measure(folder);

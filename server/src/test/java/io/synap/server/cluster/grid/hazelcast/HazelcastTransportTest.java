@@ -118,8 +118,8 @@ class HazelcastTransportTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX) // 127.0.0.2
-    void nodesMeetAtASeedAndListenOnlyOnTheirAddress() throws IOException {
+    @EnabledOnOs(OS.LINUX) // Only Linux routes 127.0.0.2 by default.
+    void nodesJoinViaSeedAndBindOnlyConfiguredAddress() throws IOException {
         Node first = start("grid.bus_port=" + TestPorts.free());
         Node second = startBeside(first);
 
@@ -173,7 +173,7 @@ class HazelcastTransportTest {
 
     @Test
     @Tag("nightly")
-    void gridsThatStartedApartMergeAndALostSubscriptionReturns() {
+    void separatelyStartedGridsMergeAndRestoreLostBusSubscription() {
         int port = TestPorts.free();
         Node early = start("grid.seeds=[127.0.0.1:" + port + "]");
         Node seed = start("grid.port=" + port);
@@ -190,7 +190,7 @@ class HazelcastTransportTest {
     }
 
     @Test
-    void aWrongNameOrSeedIsExplained() {
+    void diagnosisExplainsWrongClusterNameOrUnreachableSeed() {
         Node seed = start();
         Node stranger = startBeside(seed, "grid.cluster=another");
         String closed = "127.0.0.1:" + TestPorts.free();
@@ -202,7 +202,7 @@ class HazelcastTransportTest {
     }
 
     @Test
-    void theGridStartsWhenItsPortIsFree() throws IOException {
+    void gridRetriesStartupUntilPortIsFree() throws IOException {
         int port = TestPorts.free();
         Node node;
         try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
@@ -249,8 +249,8 @@ class HazelcastTransportTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX) // 127.0.0.2
-    void podsMeetThroughTheKubernetesApi(@TempDir Path account) throws Exception {
+    @EnabledOnOs(OS.LINUX) // Only Linux routes 127.0.0.2 by default.
+    void podsDiscoverEachOtherViaKubernetesApi(@TempDir Path account) throws Exception {
         Files.writeString(account.resolve("token"), "the-token\n");
         new TestCertificateAuthority(account).issue("api", Duration.ofDays(1), "127.0.0.1");
         Set<String> granted = ConcurrentHashMap.newKeySet();

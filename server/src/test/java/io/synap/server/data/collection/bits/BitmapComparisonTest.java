@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Bitmaps, HyperLogLogs and LCS beside Redis. */
+/** Compares bitmap, HyperLogLog and LCS commands with Redis. */
 @Tag("ci")
 final class BitmapComparisonTest {
 
@@ -22,7 +22,7 @@ final class BitmapComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyOptionAndErrorIsThatOfRedis(int version) throws IOException {
+    void optionsAndErrorsMatchRedis(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/bitmaps.txt");
         }
@@ -36,10 +36,10 @@ final class BitmapComparisonTest {
         return choices[random.nextInt(choices.length)];
     }
 
-    /** The sizes are those of one word, of a value in one block, and of several steps. */
+    /** The sizes cover one word, a single-block value, and a value that is processed in several steps. */
     @ParameterizedTest
     @ValueSource(ints = {10, 20_000, 140_000})
-    void bitmapsHaveTheSameHistory(int bytes) throws IOException {
+    void randomBitmapCommandsMatchRedis(int bytes) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             SplittableRandom random = peers.random();
             for (int i = 0; i < 150 * ROUNDS; i++) {
@@ -80,7 +80,7 @@ final class BitmapComparisonTest {
     }
 
     @Test
-    void hyperLogLogsHaveTheSameBytesAndCounts() throws IOException {
+    void hyperLogLogEncodingAndCountsMatchRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             SplittableRandom random = peers.random();
             for (int i = 0; i < 100 * ROUNDS; i++) {
@@ -107,7 +107,7 @@ final class BitmapComparisonTest {
     }
 
     @Test
-    void subsequencesAreTheSame() throws IOException {
+    void lcsRepliesMatchRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             SplittableRandom random = peers.random();
             for (int i = 0; i < 50 * ROUNDS; i++) {
@@ -123,7 +123,7 @@ final class BitmapComparisonTest {
     }
 
     @Test
-    void limitsAreRefusedBeforeAnyChange() throws IOException {
+    void oversizedBitfieldAndLcsAreRejectedWithoutEffect() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             RawRespConnection ours = peers.ours();
 

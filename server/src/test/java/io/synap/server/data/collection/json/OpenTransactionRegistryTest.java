@@ -18,7 +18,7 @@ class OpenTransactionRegistryTest {
     private final OpenTransactionRegistry open = new OpenTransactionRegistry();
 
     @Test
-    void aClientIdBelongsToItsAccount() {
+    void transactionClientIdIsScopedToItsAccount() {
         open.begin(ANN, START);
         Owner bob = new Owner("bob", "bob", "c");
         assertThat(open.isQueueing(bob, START)).isFalse();
@@ -27,7 +27,7 @@ class OpenTransactionRegistryTest {
     }
 
     @Test
-    void anIdleTransactionRefusesWritesUntilItIsForgotten() {
+    void timedOutTransactionRejectsWritesUntilItIsPurged() {
         open.begin(ANN, START);
         open.add(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
         long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;
@@ -50,7 +50,7 @@ class OpenTransactionRegistryTest {
     }
 
     @Test
-    void allTransactionsShareTheirMemoryAndEachAccountHasItsNumber() {
+    void memoryLimitIsGlobalAndTransactionCountLimitIsPerAccount() {
         for (int i = 0; i < OpenTransactionRegistry.OPEN_PER_ACCOUNT_MAX; i++) {
             open.begin(ofBob(i), START);
         }

@@ -58,7 +58,7 @@ final class LargeSortedSetsTest {
     }
 
     @Test
-    void rangesAreFoundAndRemovedAnywhere() throws IOException {
+    void rangeQueriesAndRemovalsWorkAtLargeOffsets() throws IOException {
         assertThat(call("ZRANGE z (10 +inf BYSCORE LIMIT 1000000 3")).isEqualTo(members(1_000_011, 1_000_014));
         assertThat(call("COPY z {z}copy REPLACE")).isEqualTo(":1\r\n");
         assertThat(call("ZREMRANGEBYSCORE {z}copy 5 (1000000")).isEqualTo(":999995\r\n");
@@ -76,7 +76,7 @@ final class LargeSortedSetsTest {
     }
 
     @Test
-    void aLongResultIsSortedAcrossSlices() throws IOException {
+    void incrementallyComputedResultIsFullySorted() throws IOException {
         call("ZRANGESTORE part z 0 49999");
         call("ZUNIONSTORE reversed 1 part WEIGHTS -1");
         assertThat(call("SORT reversed").equals(members(0, 50_000))).isTrue();
@@ -85,7 +85,7 @@ final class LargeSortedSetsTest {
     }
 
     @Test
-    void aLongCommandServesOthersAndStoresTheResultOfItsStart() throws IOException {
+    void longSortUsesASnapshotAndDoesNotBlockOtherClients() throws IOException {
         call("COPY z {z}changing REPLACE");
         client.send("SORT {z}changing LIMIT 0 1 STORE first\r\n");
         int lowest = 0;

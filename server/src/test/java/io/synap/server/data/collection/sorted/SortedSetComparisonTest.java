@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sorted sets, geo and SORT beside Redis and Valkey. */
+/** Compares sorted set, geo and SORT commands with Redis and Valkey. */
 @Tag("ci")
 final class SortedSetComparisonTest {
     private static final int STEPS = Integer.getInteger("synap.steps", 600);
 
-    /** A word with bars is one of its parts. The others in lower case stand for random arguments. */
+    /** Command templates. {@code A|B} picks one alternative; other lower-case words stand for random arguments. */
     private static final List<String> COMMANDS = List.of(
             "ZADD key pairs",
             "ZADD key NX|XX|GT|LT CH pairs",
@@ -50,7 +50,7 @@ final class SortedSetComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void everyOptionIsAnsweredAsByRedis(int version) throws IOException {
+    void repliesToAllOptionsMatchRedis(int version) throws IOException {
         for (String family : List.of("sorted-sets", "geo", "sort")) {
             try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
                 peers.play("/resp/comparison-" + family + ".txt");
@@ -60,7 +60,7 @@ final class SortedSetComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void laterOptionsAndDigitsAreThoseOfValkey(int version) throws IOException {
+    void newerOptionsAndScoreFormattingMatchValkey(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
             peers.play("/resp/comparison-sorted-sets-later.txt");
             SplittableRandom random = peers.random();
@@ -76,7 +76,7 @@ final class SortedSetComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void randomHistoriesOfSmallAndLargeSetsAgree(int version) throws IOException {
+    void randomCommandsOnSmallAndLargeSetsMatchTheReferenceServer(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             SplittableRandom random = peers.random();
             for (int step = 0; step < STEPS; step++) {
@@ -132,7 +132,7 @@ final class SortedSetComparisonTest {
     }
 
     @Test
-    void searchesFindTheSameMembersInTheSameOrderEverywhere() throws IOException {
+    void randomGeoSearchesMatchRedisInMembersAndOrder() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             SplittableRandom random = peers.random();
             for (int step = 0; step < STEPS / 6; step++) {

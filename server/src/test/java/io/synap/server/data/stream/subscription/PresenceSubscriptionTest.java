@@ -41,7 +41,7 @@ final class PresenceSubscriptionTest {
                 .toList();
     }
 
-    /** Lets the grace of all who have left end. */
+    /** Lets the grace period of all departed members expire. */
     private void passGrace() {
         lab.graceClock.addAndGet(RoomSubscriptionFixture.GRACE_MILLIS);
         while (lab.presence.sweep() > 0) {
@@ -73,7 +73,7 @@ final class PresenceSubscriptionTest {
     }
 
     @Test
-    void aChangedInfoIsReportedToWatchers() {
+    void changedMemberInfoIsReportedToWatchers() {
         Subscriber watching = lab.subscribe("{'room':'r','presence':true}", MUCH);
         var _ = join("ann");
         var _ = join("ann");
@@ -84,7 +84,7 @@ final class PresenceSubscriptionTest {
     }
 
     @Test
-    void whoComesBackWithinTheGraceHasNeverLeft() {
+    void rejoinWithinTheGracePeriodEmitsNoLeave() {
         Subscriber watching = lab.subscribe("{'room':'r','presence':true}", MUCH);
         for (int i = 0; i < 5; i++) {
             Subscriber ann = join("ann");
@@ -114,7 +114,7 @@ final class PresenceSubscriptionTest {
     }
 
     @Test
-    void boundsAreKept() {
+    void presenceSizeAndCountLimitsAreEnforced() {
         assertThatThrownBy(() -> join("x".repeat(257))).isInstanceOf(SynapException.class);
         assertThatThrownBy(() ->
                         lab.subscribe("{'room':'r','presence':{'member':'a','info':'" + "x".repeat(1100) + "'}}", 1))

@@ -13,13 +13,13 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.RepeatedTest;
 
 /**
- * Random subscribers of a room that is trimmed: each sees every event exactly once, or is told of a gap that names exactly
- * what it has missed.
+ * Tests random subscribers of a room that is trimmed. Each sees every event exactly once, or gets a gap event with
+ * exactly the missed range.
  */
 final class RoomSubscriptionModelTest {
     private static final int STEPS = 1_500;
 
-    /** One stay of a client, from where it began. */
+    /** One subscription of a client and its start offset. */
     private record Stay(Subscriber subscriber, long from) {}
 
     private final Set<Long> removed = new HashSet<>();
@@ -27,7 +27,7 @@ final class RoomSubscriptionModelTest {
     private final List<Stay> all = new ArrayList<>();
 
     @RepeatedTest(4)
-    void nothingIsMissedInSilence() {
+    void everyEventIsDeliveredOnceOrCoveredByAGap() {
         SplittableRandom random = new SplittableRandom(TestSeed.get());
         try (RoomSubscriptionFixture lab = new RoomSubscriptionFixture()) {
             lab.create("r", random.nextBoolean() ? 0 : 150, false);
@@ -94,7 +94,7 @@ final class RoomSubscriptionModelTest {
         }
     }
 
-    /** @param end where it must have come to; -1 when it has left before */
+    /** @param end the offset that the subscriber must have reached, or -1 if it unsubscribed earlier */
     private void check(Stay stay, long end) {
         long expected = stay.from();
         for (JsonNode each : stay.subscriber().sent()) {
@@ -115,7 +115,7 @@ final class RoomSubscriptionModelTest {
         }
     }
 
-    /** What was removed by itself between two events may be missing. */
+    /** Skips individually deleted events, which may be missing between two delivered events. */
     private long passOver(long from, long to) {
         long at = from;
         while (at < to && removed.contains(at)) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Subscribers of rooms, as examples. */
+/** Example-based tests of room subscriptions. */
 final class RoomSubscriptionTest {
     private static final int MUCH = 1 << 20;
 
@@ -45,7 +45,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void everySubscriberGetsWhatIsAppendedFromNowOn() {
+    void allSubscribersReceiveEventsAppendedAfterSubscribing() {
         lab.append("r", 3, null);
         List<Subscriber> all = IntStream.range(0, 20)
                 .mapToObj(i -> lab.subscribe("{'room':'r'}", MUCH))
@@ -65,7 +65,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void aSubscriberBeginsWhereItWantsTo() {
+    void subscriptionStartsAtTheRequestedPosition() {
         lab.append("r", 5, null);
         assertThat(lab.subscribe("{'room':'r','from':'first'}", MUCH).seen()).isEqualTo(range(0, 5));
         assertThat(lab.subscribe("{'room':'r','from':'last'}", MUCH).seen()).isEqualTo(range(4, 5));
@@ -88,7 +88,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void aRoomIsMadeWhereThatIsAskedFor() {
+    void createOptionCreatesAMissingRoom() {
         Subscriber made = lab.subscribe("{'room':'new','create':true}", MUCH);
         lab.append("new", 1, null);
         lab.settle();
@@ -99,7 +99,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void whoComesBackGetsExactlyTheGap() {
+    void resumingFromACursorDeliversExactlyTheMissedEvents() {
         lab.append("r", 3, null);
         Subscriber first = lab.subscribe("{'room':'r','from':'first'}", MUCH);
         String cursor = first.cursor();
@@ -117,7 +117,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void whatIsTrimmedAwayOrOfAnotherLifeIsNotRecovered() {
+    void cursorOfATrimmedOrRecreatedRoomIsNotRecovered() {
         lab.append("r", 3, null);
         String cursor = lab.subscribe("{'room':'r','from':'first'}", MUCH).cursor();
         lab.append("r", 5, null);
@@ -136,7 +136,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void eventsThatWereRemovedByThemselvesAreNoGap() {
+    void deletedAndCompactedEventsAreNotReportedAsGaps() {
         lab.append("r", 6, null);
         String cursor = lab.subscribe("{'room':'r','from':'first'}", MUCH).cursor();
         assertThat(cursor).endsWith("-5");
@@ -182,7 +182,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void aDeletedRoomIsReportedToThoseBehindToo() {
+    void roomDeletionIsAlsoReportedToLaggingSubscribers() {
         lab.append("r", 3, null);
         Subscriber behind = lab.subscribe("{'room':'r','from':'first'}", 1);
         Subscriber atTheEnd = lab.subscribe("{'room':'r'}", 0);
@@ -194,7 +194,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void thePublishedProtocolHasItsFrames() {
+    void hivellmCompatibleSubscriptionUsesItsOwnFrameFormat() {
         lab.append("r", 2, null);
         Subscriber published = lab.subscribe("{'room':'r','subscriber':'me','from_offset':1}", MUCH, true);
         assertThat(published.told.get("subscriber_id").asText()).isEqualTo("me");
@@ -204,7 +204,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void thePartitionsOfATopicAreOneSubscription() {
+    void topicSubscriptionCoversAllOrSelectedPartitions() {
         lab.topicWriter.createTopic(Bytes.utf8("t"), 3, RoomSubscriptionContext.UNBOUNDED);
         lab.append("t/1", 4, null);
         Subscriber all = lab.subscribeToTopic("{'topic':'t'}", MUCH);
@@ -238,7 +238,7 @@ final class RoomSubscriptionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aCursorIsGoodAfterARestart(boolean snapshot) throws Exception {
+    void cursorStaysValidAfterARestart(boolean snapshot) throws Exception {
         String cursor;
         String old;
         StorageEngine engine = RoomSubscriptionFixture.newEngine();
@@ -270,7 +270,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void underFsyncAlwaysEventsAwaitTheirSync() throws Exception {
+    void withFsyncAlwaysEventsAreSentOnlyAfterFsync() throws Exception {
         StorageEngine engine = RoomSubscriptionFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.ALWAYS, engine);
         try (RoomSubscriptionFixture gated = new RoomSubscriptionFixture(engine, kept, true)) {

@@ -25,7 +25,7 @@ final class CanonicalDocumentTest {
             "^(When |The time (of|at|since|until|after) |The (milli|micro)?seconds )|ISO 8601|since 1970|in"
                     + " (milli|micro)?seconds|2026-01-31T");
 
-    /** They look like times, and are a count and a position. */
+    /** Field names that look like times but hold a count and a position. */
     private static final Set<String> NO_TIMES = Set.of("without_time", "from");
 
     private static final Set<String> OTHER_PAGING =
@@ -80,7 +80,7 @@ final class CanonicalDocumentTest {
     }
 
     @Test
-    void itIsValidAndItsExamplesMatchItsSchemas() {
+    void openApiDocumentIsValidAndExamplesMatchSchemas() {
         assertThat(validator.faults()).isEmpty();
         List<String> wrong = new ArrayList<>();
         OPERATIONS.forEach((route, operation) -> {
@@ -95,7 +95,7 @@ final class CanonicalDocumentTest {
     }
 
     @Test
-    void itHasNoAliases() {
+    void canonicalDocumentContainsNoAliasRoutes() {
         assertThat(OPERATIONS.keySet()).allMatch(route -> route.matches("\\w+ /api/v1(/([a-z][a-z.-]*|\\{[a-z_]+}))+"));
         assertThat(document.get("tags").findValuesAsText("name"))
                 .doesNotContain(OpenApiGenerator.OTHER_PATHS, "Published protocol", "Loki queries");
@@ -106,7 +106,7 @@ final class CanonicalDocumentTest {
     }
 
     @Test
-    void theCompleteDocumentHasAllItsOperations() {
+    void fullOpenApiDocumentContainsAllCanonicalOperations() {
         JsonNode paths = LogServerFixture.shared().get("/openapi.json").ok().get("paths");
 
         assertThat(OPERATIONS.keySet())

@@ -42,15 +42,15 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends the examples of the OpenAPI document, and requests that differ from them, to whole servers. Every response must be as the
- * document says, and as the canonical one does. The tests share the servers, and those that leave odd data come last.
+ * Sends the examples of the OpenAPI document, and variations of them, to full servers. Every response must match both
+ * the complete and the canonical document. The tests share the servers, so those that leave unusual data run last.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class OpenApiContractTest {
     private static final String KEY = "the-key-of-the-contract-test";
 
-    /** The server refuses a field only together with another one of the example. */
+    /** Matches errors that reject a field only in combination with another field of the example. */
     private static final Pattern COMBINATION =
             Pattern.compile("excludes|exceeds '|a second time|only one bound|go with the type");
 
@@ -189,7 +189,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(3)
-    void examplesAreTrueAndInvalidRequestsChangeNothing() throws Exception {
+    void examplesMatchRealResponsesAndInvalidRequestsHaveNoEffect() throws Exception {
         try (var _ = prepare("")) {
             for (OpenApiExample example : ofOneServer()) {
                 prove(main, example);
@@ -210,7 +210,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(4)
-    void aliasesAnswerAsTheirRoutes() throws Exception {
+    void aliasRoutesRespondLikeTheirPrimaryRoutes() throws Exception {
         try (var _ = prepare("-2")) {
             for (OpenApiExample example : ofOneServer()) {
                 // With these tags, the routes that have aliases need the data of the others.
@@ -230,7 +230,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(5)
-    void examplesOfAReplicaAreTrue() throws Exception {
+    void replicationExamplesMatchResponsesOfARealReplica() throws Exception {
         String primary = "127.0.0.1:" + get(main, "/api/v1/replication").get("port");
         client.replace("db1:15600", primary);
         try (TestServer second = start("replica", "replication.follow=" + primary)) {
@@ -248,7 +248,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(6)
-    void examplesOfOneMemberAreTrue() throws Exception {
+    void clusterExamplesMatchResponsesOfASingleNodeCluster() throws Exception {
         try (TestServer member = startMember("n1", "db1:15700", "db4:15700")) {
             for (OpenApiExample example : file("cluster")) {
                 send(main, KEY, request(example));
@@ -264,7 +264,7 @@ final class OpenApiContractTest {
 
     @Test
     @Tag("nightly")
-    void examplesOfTwoGroupsAreTrue() throws Exception {
+    void clusterExamplesMatchResponsesOfTwoShardGroups() throws Exception {
         try (TestServer first = startMember("n1", "db1:15700");
                 var _ = startMember("m1", "db4:15700")) {
             file("cluster").forEach(example -> proveOnMember(first.httpAddress(), example));
@@ -274,7 +274,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(7)
-    void bytesThatAreNotTextHaveFieldsToo() {
+    void responsesWithBinaryDataMatchTheSchema() {
         List<String> lines =
                 BYTES.lines().flatMap(line -> Stream.of("> " + line, "< 200")).toList();
         examples(new OpenApiTextSection("", "", lines))
@@ -284,7 +284,7 @@ final class OpenApiContractTest {
     @Test
     @Order(8)
     @Tag("ci")
-    void boundariesAreAcceptedAndNoValueBreaksTheServer() throws Exception {
+    void boundaryValuesAreAcceptedAndCauseNoServerError() throws Exception {
         client.replace("\"wait_ms\":2000", "\"wait_ms\":0");
         Set<HttpRoute> tried = new HashSet<>();
         for (OpenApiExample example : ofOneServer()) {
@@ -380,7 +380,7 @@ final class OpenApiContractTest {
         inputs.extremes().stream().limit(count).forEach(extreme -> send(address, KEY, extreme));
     }
 
-    /** A command by name has the status 200 also if it fails. */
+    /** The command envelope returns status 200 even if the command fails. */
     private static boolean isRefused(Response response) {
         String body = response.body().text();
         return response.status() == 400 || (body.startsWith("{\"success\":false") && body.contains("INVALID_ARGUMENT"));

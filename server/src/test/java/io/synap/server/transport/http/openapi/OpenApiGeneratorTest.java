@@ -46,7 +46,7 @@ final class OpenApiGeneratorTest {
     }
 
     @Test
-    void aGeneratedClientCanLogInAndHoldsLargeNumbers() {
+    void documentDeclaresSecuritySchemesAndInt64Formats() {
         JsonNode document =
                 BoundedJsonParser.read(OpenApiGenerator.document(OpenApiEdition.COMPLETE, TestRoutes.all(), "1.2.3"));
         List<String> schemes = new ArrayList<>();
@@ -65,7 +65,7 @@ final class OpenApiGeneratorTest {
     }
 
     @Test
-    void shortRoutesAndAliasesStandAtTheEnd() {
+    void compatibilityAndAliasTagsAreListedLast() {
         JsonNode document =
                 BoundedJsonParser.read(OpenApiGenerator.document(OpenApiEdition.COMPLETE, TestRoutes.all(), "1.2.3"));
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CaseInsensitiveNameTableTest {
     @ParameterizedTest
     @ValueSource(strings = {"A", "AZ", "GET", "SORT_RO", "ZINCRBY@", "[ZREVRANGEBYSCORE"})
-    void onlyTheCaseOfALetterMayDiffer(String name) {
+    void lookupIgnoresLetterCaseButNoOtherDifference(String name) {
         CaseInsensitiveNameTable<String> table = new CaseInsensitiveNameTable<>();
         table.put(name, name);
         try (Arena arena = Arena.ofConfined()) {

@@ -50,7 +50,7 @@ final class AclRuleParserTest {
                 "&b -@all +@write",
                 "~* &* -@all +@read +@write -@dangerous",
             })
-    void theRulesOfAUserGiveTheSameUser(String rules) {
+    void formattedAclRulesParseBackToTheSameUser(String rules) {
         User user = applied(NEW, rules);
         AclPermissions permissions = AclPermissions.of(user.grants(), user.keyRules());
         String shown = String.join(
@@ -90,13 +90,13 @@ final class AclRuleParserTest {
                 ">one-password >another-one",
                 "resetpass >",
             })
-    void whatCannotBeExpressedIsRefused(String rules) {
+    void unsupportedAclRulesAreRejected(String rules) {
         assertThatThrownBy(() -> applied(NEW, rules)).isInstanceOf(SynapException.class);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"on", "~a +@read", ">long-password"})
-    void otherGrantsStay(String rules) {
+    void unrelatedExistingGrantsArePreserved(String rules) {
         PermissionGrant logs = PermissionGrant.of("logs:shop", List.of("read"));
         User user = new User("ann", "", false, List.of(), List.of(logs), 0);
         assertThat(applied(user, rules).grants()).contains(logs);
@@ -105,7 +105,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"admin", "admin:*", "*"})
-    void withoutTheCategoryAdminNoStoredGrantMakesAnAdministrator(String resource) {
+    void removingAdminCategoryRevokesAdminFromStoredGrants(String resource) {
         User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of(resource, List.of("admin"))));
 
         assertThat(applied(user, "~a +@read -@admin").grants())
@@ -126,7 +126,7 @@ final class AclRuleParserTest {
         *           | write | resetkeys                 | pubsub=write admin=write cluster=write logs=write
         *           | inspect | resetchannels           | queue=inspect
         """)
-    void withdrawalsApplyToOtherGrants(String resource, String action, String rules, String grants) {
+    void removedCategoriesAlsoApplyToExistingGrants(String resource, String action, String rules, String grants) {
         User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of(resource, List.of(action))));
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
@@ -141,7 +141,7 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void channelsWithMorePermissionsThanTheKeysAreReset() {
+    void resetchannelsRemovesChannelGrantsBroaderThanKeyGrants() {
         User user = applied(NEW, "%R~a &b +@read +@write");
 
         assertThat(applied(user, "resetchannels").grants())
@@ -150,7 +150,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"reset", "resetkeys", "resetkeys resetchannels", "resetpass resetkeys -@write"})
-    void theLastKeysCanBeWithdrawn(String rules) {
+    void resetRulesCanRemoveTheLastKeyPattern(String rules) {
         assertThat(applied(applied(NEW, "~a +@read +@write"), rules).grants()).isEmpty();
     }
 
@@ -169,7 +169,7 @@ final class AclRuleParserTest {
         %R~a &b +@read +@write    | +@write
         %R~a +@read               | %W~b +@write
         """)
-    void categoryThatMayExceedTheModeOfKeysWithoutStoredRulesIsRefused(String first, String second) {
+    void categoryThatCouldWidenKeyAccessIsRejectedWithoutStoredRules(String first, String second) {
         User user = applied(NEW.withPermissions(List.of(), applied(NEW, first).grants()), "resetpass -@admin");
 
         assertThatThrownBy(() -> applied(user, second)).hasMessageContaining("~a");
@@ -186,7 +186,7 @@ final class AclRuleParserTest {
         ~a +@read              | +@write                | kv:a=read,write,configure
         ~a +@read              | %R~a                   | kv:a=read
         """)
-    void secondChangeKeepsTheModeOfKeys(String first, String second, String grants) {
+    void secondSetuserPreservesReadWriteModeOfKeyPatterns(String first, String second, String grants) {
         assertThat(applied(applied(NEW, first), second).grants().stream().map(AclRuleParserTest::text))
                 .filteredOn(grant -> grant.startsWith("kv"))
                 .containsExactly(grants.split(" ", -1));
@@ -206,7 +206,7 @@ final class AclRuleParserTest {
         ~a +@read; %W~b +@write                      | kv:a=read,write,configure kv:b=write,configure
         %R~a +@read; resetkeys ~a; +@write           | kv:a=read,write,configure
         """)
-    void laterCategoryAppliesWithinTheModeOfKeys(String changes, String grants) {
+    void addedCategoryIsLimitedByReadWriteModeOfKeyPatterns(String changes, String grants) {
         User user = NEW;
         for (String rules : changes.split(";", -1)) {
             user = applied(user, rules);
@@ -219,7 +219,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @CsvSource({"+@write, 'kv:a=read,write,configure'", "%R~a +@write, kv:a=read"})
-    void categoryAppliesToKeysWithoutStoredRulesUnlessTheyAreRepeated(String rules, String grant) {
+    void categoryWidensGrantWithoutStoredRuleUnlessPatternIsRestated(String rules, String grant) {
         User user = NEW.withPermissions(List.of(), applied(NEW, "~a +@read").grants());
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
@@ -236,7 +236,7 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void channelDoesNotGetThePermissionsOfAnotherOne() {
+    void channelGrantsKeepTheirSeparatePermissions() {
         List<PermissionGrant> grants = List.of(
                 PermissionGrant.of("pubsub:news", List.of("read")),
                 PermissionGrant.of("pubsub:chat", List.of("read", "write", "configure")));

@@ -27,7 +27,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void writesWaitAndReadsDoNot() throws IOException {
+    void pauseWriteBlocksWritesButNotReads() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection writer = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -45,7 +45,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void messagesWaitAsWritesDo() throws IOException {
+    void pauseWriteBlocksPublish() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection publisher = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -59,7 +59,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void everythingWaitsExceptWhatEndsThePause() throws IOException {
+    void pauseAllBlocksEverythingExceptClientCommands() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection one = new RawRespConnection(server.port());
                 RawRespConnection two = new RawRespConnection(server.port());
@@ -79,7 +79,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void aPauseEndsByItselfAndNotBefore() throws IOException {
+    void pauseEndsOnlyAfterItsTimeout() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             long before = System.nanoTime();
@@ -91,7 +91,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void aClientThatLeavesWhileItWaitsIsForgotten() throws IOException {
+    void clientDisconnectedDuringPauseIsCleanedUp() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection other = new RawRespConnection(server.port())) {
             assertThat(other.call("CLIENT", "PAUSE", "3600000")).isEqualTo("+OK\r\n");
@@ -114,7 +114,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void onceAPauseIsAnsweredNothingIsWrittenByAnyEventLoop() throws IOException {
+    void noEventLoopWritesAfterPauseIsAcknowledged() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection other = new RawRespConnection(server.port())) {
             List<RawRespConnection> writers = new ArrayList<>();
@@ -147,7 +147,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void whoWaitsIsNotIdle() throws IOException {
+    void blockedClientIsExemptFromIdleTimeout() throws IOException {
         try (RespTestServer server = RespTestServer.onOneLoop();
                 RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection silent = new RawRespConnection(server.port())) {
@@ -168,7 +168,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void aLateAnswerOfOneCommandIsNotThatOfTheNext() throws IOException {
+    void timedOutWaitRepliesStayInPipelineOrder() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("WAIT 1 1\r\nKEYS *\r\nWAIT 2 1\r\nPING\r\n");

@@ -12,12 +12,12 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What MONITOR, INFO and keyspace notifications show of commands, beside Redis. */
+/** Compares the output of MONITOR, INFO and keyspace notifications with Redis. */
 class MonitorAndInfoComparisonTest {
 
     @Test
     @Tag("ci")
-    void monitorShowsTheSameLines() throws IOException {
+    void monitorOutputMatchesRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             assertThat(monitored(peers.ours())).isEqualTo(monitored(peers.theirs()));
         }
@@ -65,7 +65,7 @@ class MonitorAndInfoComparisonTest {
 
     @Test
     @Tag("ci")
-    void collectionsAndDatabasesPublishTheSameEvents() throws IOException {
+    void keyspaceNotificationsForCollectionsAndDatabasesMatchRedis() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2);
                 RespTestServer server = RespTestServer.start();
                 KeyspaceNotificationCollector published = new KeyspaceNotificationCollector(server.node());

@@ -8,7 +8,7 @@ import io.synap.server.transport.resp.codec.ReplyPart.Text;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What waits to be sent occupies about what it holds. */
+/** Buffers of pending output are not much larger than their content. */
 class ConnectionBufferAccountingTest {
     private static ByteBuf segment(int capacity, int length) {
         return ByteBufAllocator.DEFAULT.directBuffer(capacity).writeZero(length);
@@ -33,7 +33,7 @@ class ConnectionBufferAccountingTest {
     }
 
     @Test
-    void shortRepliesThatWaitForTheLogGiveTheirSegmentsBack() {
+    void shortRepliesAwaitingWalReleaseTheirBufferSegments() {
         ByteBuf segment = segment(16_384, 5);
         PendingOutputQueue held = new PendingOutputQueue();
         held.add(List.of(new Text(segment)), 1);

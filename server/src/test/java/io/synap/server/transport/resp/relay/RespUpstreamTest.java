@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The wait for the release by a former leader, on a connection that cannot continue without it. */
+/** Tests a forwarded connection that can fail over only after the former leader sends its RELEASED checkpoint. */
 class RespUpstreamTest implements RespUpstream.Downstream {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final RespUpstream upstream = new RespUpstream(this, channel, true);
@@ -39,7 +39,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void aSilentFormerLeaderEndsTheClientAfterASecond() {
+    void clientIsClosedAfterOneSecondWithoutReleaseFromOldLeader() {
         upstream.leaderLost();
         pass(0);
         assertThat(ends).isEmpty();
@@ -48,7 +48,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void aClientThatReadsSlowlyContinuesAfterTheRelease() {
+    void backpressuredClientStaysConnectedUntilOldLeaderReleasesIt() {
         upstream.setReading(false);
         upstream.leaderLost();
         pass(5);
@@ -61,7 +61,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void theWaitEndsWhenTheClientReadsAgainAndNoReleaseFollows() {
+    void releaseTimeoutClosesClientAfterBackpressureEnds() {
         upstream.setReading(false);
         upstream.leaderLost();
         pass(5);

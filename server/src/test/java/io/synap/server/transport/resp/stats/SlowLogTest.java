@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** SLOWLOG keeps what took long: bounded, in part, and without secrets. */
+/** SLOWLOG keeps a bounded number of slow commands, with truncated arguments and without secrets. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class SlowLogTest {
     private static void configure(RawRespConnection client, String name, int value) throws IOException {
@@ -20,7 +20,7 @@ class SlowLogTest {
     }
 
     @Test
-    void atZeroEveryCommandIsKeptByItself() throws IOException {
+    void zeroThresholdLogsEveryCommandIndividually() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 0);
@@ -42,7 +42,7 @@ class SlowLogTest {
     }
 
     @Test
-    void onlySoManyAreKeptAndOnlyInPart() throws IOException {
+    void entryCountIsCappedAndArgumentsAreTruncated() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-max-len", 3);
@@ -62,7 +62,7 @@ class SlowLogTest {
     }
 
     @Test
-    void passwordsAreNotKept() throws IOException {
+    void passwordsAreNotLogged() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 0);
@@ -74,7 +74,7 @@ class SlowLogTest {
     }
 
     @Test
-    void aRunHasOnlySmallRequestsForOneCommand() throws IOException {
+    void onlySmallRequestsOfTheSameCommandAreTimedAsABatch() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 1);
@@ -97,7 +97,7 @@ class SlowLogTest {
     }
 
     @Test
-    void commandsThatRunTogetherAreTimedTogether() throws IOException {
+    void pipelinedSetsAreTimedAndLoggedAsABatch() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 1);
