@@ -89,7 +89,7 @@ class Kv:
         return bool(answer and answer["deleted"])
 
     def delete_all(self, keys: Iterable[str]) -> int:
-        """Returns how many keys were removed."""
+        """Returns how many keys were removed. Each batch of 500 keys is removed atomically."""
         answers = [self._call("kv.mdel", keys=some) for some in _rounds(keys)]
         return sum(answer["deleted"] for answer in answers)
 

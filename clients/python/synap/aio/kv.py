@@ -122,7 +122,7 @@ class AsyncKv:
         return bool(answer and answer["deleted"])
 
     async def delete_all(self, keys: Iterable[str]) -> int:
-        """Returns how many keys were removed."""
+        """Returns how many keys were removed. Each batch of 500 keys is removed atomically."""
         answers = [await self._call("kv.mdel", keys=some) for some in _rounds(keys)]
         return sum(answer["deleted"] for answer in answers)
 

@@ -30,8 +30,8 @@ final class KeyDeterminismTest {
     private record Logged(Operation operation, long time) {}
 
     @Test
-    void everyOperationBehavesLikeTheModel() {
-        SplittableRandom random = RandomTestSeed.random("everyOperationBehavesLikeTheModel");
+    void randomKeyOperationsMatchReferenceModel() {
+        SplittableRandom random = RandomTestSeed.random("randomKeyOperationsMatchReferenceModel");
         for (int keys : new int[] {3, 100, 3_000, 3_000}) {
             RandomKeyOperations history = new RandomKeyOperations(random, keys, keys == 3 ? 50 : 20_000);
             KeyspaceReferenceModel model = new KeyspaceReferenceModel(VALUE_BYTES_MAX);
@@ -76,8 +76,8 @@ final class KeyDeterminismTest {
     }
 
     @Test
-    void decodedAndEncodedAgainEveryOperationKeepsItsBytes() {
-        SplittableRandom random = RandomTestSeed.random("decodedAndEncodedAgainEveryOperationKeepsItsBytes");
+    void operationsRoundTripThroughCodecByteForByte() {
+        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
         RandomKeyOperations history = new RandomKeyOperations(random, 100, 100);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next();
@@ -89,8 +89,8 @@ final class KeyDeterminismTest {
     }
 
     @Test
-    void imageAndTheLogBehindItGiveTheSameState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("imageAndTheLogBehindItGiveTheSameState");
+    void snapshotPlusLogReplayReproducesLiveState() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
         for (int round = 0; round < 8; round++) {
             RandomKeyOperations history = new RandomKeyOperations(random, 4_000, 10_000);
             try (EngineFixture store = store(random.nextLong());

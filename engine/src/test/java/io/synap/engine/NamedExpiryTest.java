@@ -58,8 +58,8 @@ final class NamedExpiryTest {
     }
 
     @Test
-    void replayWithNamesGivesTheSameState() {
-        SplittableRandom random = RandomTestSeed.random("replayWithNamesGivesTheSameState");
+    void replayOfExpiryWithLoggedKeyNamesGivesTheSameState() {
+        SplittableRandom random = RandomTestSeed.random("replayOfExpiryWithLoggedKeyNamesGivesTheSameState");
         RandomKeyOperations history = new RandomKeyOperations(random, 500, 30_000);
         try (EngineFixture store = new EngineFixture();
                 EngineFixture copy = new EngineFixture(new EngineOptions(7, LruLfuMode.NONE, 1 << 20))) {

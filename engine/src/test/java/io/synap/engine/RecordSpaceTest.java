@@ -23,8 +23,8 @@ final class RecordSpaceTest {
     private final Shard shard = store.shardOf(RandomKeyOperations.shardKey());
 
     @Test
-    void recordsBehaveLikeTheModel() {
-        SplittableRandom random = RandomTestSeed.random("recordsBehaveLikeTheModel");
+    void randomSystemRecordOperationsMatchReferenceMap() {
+        SplittableRandom random = RandomTestSeed.random("randomSystemRecordOperationsMatchReferenceMap");
         RandomRecordOperations history = new RandomRecordOperations(random);
         Map<Bytes, SystemRecordState> model = new HashMap<>();
         try (store) {

@@ -113,8 +113,8 @@ final class SessionDeterminismTest {
     }
 
     @Test
-    void decodedAndEncodedAgainEveryOperationKeepsItsBytes() {
-        SplittableRandom random = RandomTestSeed.random("decodedAndEncodedAgainEveryOperationKeepsItsBytes");
+    void operationsRoundTripThroughCodecByteForByte() {
+        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
         RandomSessionOperations history = new RandomSessionOperations(random, 100);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next();
@@ -139,8 +139,8 @@ final class SessionDeterminismTest {
     }
 
     @Test
-    void imageAndTheLogBehindItGiveTheSameState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("imageAndTheLogBehindItGiveTheSameState");
+    void snapshotPlusLogReplayReproducesLiveState() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
         for (int round = 0; round < 12; round++) {
             RandomSessionOperations history = new RandomSessionOperations(random, 500);
             try (EngineFixture store = store(random.nextLong());

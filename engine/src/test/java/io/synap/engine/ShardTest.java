@@ -72,8 +72,8 @@ final class ShardTest {
     }
 
     @Test
-    void deletingEverythingReturnsEveryByte() {
-        SplittableRandom random = RandomTestSeed.random("deletingEverythingReturnsEveryByte");
+    void deletingAndExpiringAllKeysFreesAllMemory() {
+        SplittableRandom random = RandomTestSeed.random("deletingAndExpiringAllKeysFreesAllMemory");
         Shard shard = store.shardOf("{k}");
         long empty = shard.databases().slabBytes();
         for (int i = 0; i < 5_000; i++) {

@@ -47,8 +47,8 @@ final class SparsePagesTest {
     }
 
     @Test
-    void anEmptiedShardKeepsNothing() {
-        SplittableRandom random = RandomTestSeed.random("anEmptiedShardKeepsNothing");
+    void deletingAllKeysDuringDefragmentationFreesAllPages() {
+        SplittableRandom random = RandomTestSeed.random("deletingAllKeysDuringDefragmentationFreesAllPages");
         long empty = shard.databases().slabBytes();
         fill();
         thinOut(random);
@@ -64,8 +64,8 @@ final class SparsePagesTest {
     }
 
     @Test
-    void remainingKeysAreFoundWhilePagesAreEmptied() {
-        SplittableRandom random = RandomTestSeed.random("remainingKeysAreFoundWhilePagesAreEmptied");
+    void keysStayReadableDuringDefragmentation() {
+        SplittableRandom random = RandomTestSeed.random("keysStayReadableDuringDefragmentation");
         fill();
         thinOut(random);
         boolean[] present = new boolean[KEYS];
@@ -91,8 +91,8 @@ final class SparsePagesTest {
     }
 
     @Test
-    void anImageIsTheSameWhilePagesAreEmptied() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("anImageIsTheSameWhilePagesAreEmptied");
+    void snapshotIsConsistentDuringDefragmentation() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("snapshotIsConsistentDuringDefragmentation");
         fill();
         thinOut(random);
         try (EngineFixture copy = new EngineFixture(new EngineOptions(12, LruLfuMode.NONE, 1 << 20));

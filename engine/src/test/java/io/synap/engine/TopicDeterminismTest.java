@@ -33,8 +33,8 @@ final class TopicDeterminismTest {
     private final Map<Bytes, Integer> topics = new HashMap<>();
 
     @Test
-    void groupsBehaveLikeTheModel() {
-        SplittableRandom random = RandomTestSeed.random("groupsBehaveLikeTheModel");
+    void randomConsumerGroupOperationsMatchReferenceModel() {
+        SplittableRandom random = RandomTestSeed.random("randomConsumerGroupOperationsMatchReferenceModel");
         RandomTopicOperations history = new RandomTopicOperations(random);
         int committed = 0;
         try (EngineFixture store = new EngineFixture()) {
@@ -143,8 +143,8 @@ final class TopicDeterminismTest {
     }
 
     @Test
-    void decodedAndEncodedAgainEveryOperationIsTheSame() {
-        SplittableRandom random = RandomTestSeed.random("decodedAndEncodedAgainEveryOperationIsTheSame");
+    void operationsRoundTripThroughCodec() {
+        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodec");
         RandomTopicOperations history = new RandomTopicOperations(random);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next(random.nextLong());
@@ -154,8 +154,8 @@ final class TopicDeterminismTest {
     }
 
     @Test
-    void imageAndTheLogBehindItGiveTheSameState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("imageAndTheLogBehindItGiveTheSameState");
+    void snapshotPlusLogReplayReproducesLiveState() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
         for (int round = 0; round < 30; round++) {
             RandomTopicOperations history = new RandomTopicOperations(random);
             try (EngineFixture store = new EngineFixture();

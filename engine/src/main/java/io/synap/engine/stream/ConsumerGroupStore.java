@@ -8,8 +8,6 @@ import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.DeletedGroupDeliveries;
 import io.synap.engine.retry.RedriveJob;
-import io.synap.engine.stream.ConsumerGroupImageCodec.PartlyRestoredGroup;
-import io.synap.engine.stream.SharedConsumerGroup.DeliveryThrottle;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
@@ -150,9 +148,9 @@ final class ConsumerGroupStore {
         if (group == null) {
             return true;
         }
-        DeliveryThrottle throttle = group.throttle;
+        GroupDeliveryThrottle throttle = group.throttle;
         if (throttle == null || throttle.period != period) {
-            throttle = new DeliveryThrottle(group, period);
+            throttle = new GroupDeliveryThrottle(group, period);
             group.throttle = throttle;
         }
         return throttle.admits(EncodedOperation.type(operation), body);
@@ -195,7 +193,7 @@ final class ConsumerGroupStore {
 
     private void afterChange(SharedConsumerGroup group, long protectedBefore) {
         reschedule(group);
-        DeliveryThrottle throttle = group.throttle;
+        GroupDeliveryThrottle throttle = group.throttle;
         if (throttle != null && throttle.tryResume()) {
             rooms.notifyReady(group.room);
         }

@@ -2,7 +2,6 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.HistoryFileOutlineReader;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;

@@ -3,7 +3,6 @@ package io.synap.engine.stream;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.HistoryFileRangeCollector;
 import io.synap.engine.tiering.SealedCauseIndex;
 import io.synap.engine.tiering.SealedHistoryFile;

@@ -1,6 +1,5 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileId;

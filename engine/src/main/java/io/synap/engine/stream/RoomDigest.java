@@ -1,7 +1,6 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.KeyHash;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;

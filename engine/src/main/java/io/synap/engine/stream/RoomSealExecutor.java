@@ -2,7 +2,6 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.engine.tiering.HistoryFileOutlineReader;
 import io.synap.engine.tiering.HistoryFileOutlineWriter;

@@ -1,7 +1,6 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationResultSink;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.HistoryFileRangeCollector;
 
 /** Reads slices of a room's events, see {@link StreamRoom#read}. Stateless; it runs under the shard's lock. */

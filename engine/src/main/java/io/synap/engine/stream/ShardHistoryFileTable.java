@@ -3,7 +3,6 @@ package io.synap.engine.stream;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.PagePool;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.engine.tiering.HistoryFileReferences;
 import io.synap.engine.tiering.SealCandidates;

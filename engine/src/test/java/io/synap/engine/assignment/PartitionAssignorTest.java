@@ -60,8 +60,8 @@ final class PartitionAssignorTest {
 
     /** Compares the result with every possible balanced assignment, so only for few members and partitions. */
     @Test
-    void noBalancedAssignmentKeepsMoreThanSticky() {
-        SplittableRandom random = RandomTestSeed.random("noBalancedAssignmentKeepsMoreThanSticky");
+    void stickyMovesTheMinimumNumberOfPartitions() {
+        SplittableRandom random = RandomTestSeed.random("stickyMovesTheMinimumNumberOfPartitions");
         for (int round = 0; round < 300; round++) {
             int members = random.nextInt(1, 5);
             int[] before = random(random, random.nextInt(1, 7), members);

@@ -96,8 +96,8 @@ final class PagedIndexTest {
 
     /** An image that is read incrementally contains the state at the time it was opened, regardless of later writes. */
     @Test
-    void anImageIsOfOneMoment() {
-        SplittableRandom random = RandomTestSeed.random("anImageIsOfOneMoment");
+    void snapshotIsPointInTimeDespiteInterleavedWrites() {
+        SplittableRandom random = RandomTestSeed.random("snapshotIsPointInTimeDespiteInterleavedWrites");
         Map<Long, Long> now = new TreeMap<>();
         for (int round = 0; round < 50; round++) {
             change(random, now, 2_000);

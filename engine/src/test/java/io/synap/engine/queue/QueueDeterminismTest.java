@@ -33,8 +33,8 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void decodedAndEncodedAgainEveryOperationKeepsItsBytes() {
-        SplittableRandom random = RandomTestSeed.random("decodedAndEncodedAgainEveryOperationKeepsItsBytes");
+    void operationsRoundTripThroughCodecByteForByte() {
+        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
         RandomQueueOperations history = new RandomQueueOperations(random, true);
         for (int i = 0; i < 10_000; i++) {
             Operation operation = history.next();
@@ -46,8 +46,8 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void imageInAnyOrderAndTheLogBehindItGiveTheSameState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("imageInAnyOrderAndTheLogBehindItGiveTheSameState");
+    void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("shuffledSnapshotItemsPlusLogReplayReproduceLiveState");
         for (int round = 0; round < 20; round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, true);
             try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong());
@@ -77,8 +77,8 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void aQueuePurgedOrDeletedWhileAnImageIsReadIsWholeInIt() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("aQueuePurgedOrDeletedWhileAnImageIsReadIsWholeInIt");
+    void snapshotContainsQueueThatIsPurgedOrDeletedWhileItIsRead() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("snapshotContainsQueueThatIsPurgedOrDeletedWhileItIsRead");
         for (Scope scope : Scope.values()) {
             try (QueueEngineFixture store = new QueueEngineFixture();
                     QueueEngineFixture copy = new QueueEngineFixture();
@@ -110,8 +110,8 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void aPurgeKeepsPagesOfLeasedMessagesAlsoWhileAnImageIsRead() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("aPurgeKeepsPagesOfLeasedMessagesAlsoWhileAnImageIsRead");
+    void purgeDuringSnapshotPreservesLeasedMessages() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("purgeDuringSnapshotPreservesLeasedMessages");
         try (QueueEngineFixture store = new QueueEngineFixture();
                 QueueEngineFixture before = new QueueEngineFixture();
                 QueueEngineFixture after = new QueueEngineFixture()) {
@@ -150,8 +150,8 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void aRestoredShardCanBeRestoredAgain() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("aRestoredShardCanBeRestoredAgain");
+    void populatedShardCanBeResetAndRestoredFromSnapshot() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("populatedShardCanBeResetAndRestoredFromSnapshot");
         try (QueueEngineFixture store = new QueueEngineFixture();
                 QueueEngineFixture copy = new QueueEngineFixture()) {
             filled(store, 1_000);
@@ -166,8 +166,8 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void anImageThatContradictsItselfIsRefused() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("anImageThatContradictsItselfIsRefused");
+    void restoreRejectsSnapshotWithDuplicateOrMissingItems() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("restoreRejectsSnapshotWithDuplicateOrMissingItems");
         try (QueueEngineFixture store = new QueueEngineFixture()) {
             filled(store, 10);
             List<byte[]> items = store.image();

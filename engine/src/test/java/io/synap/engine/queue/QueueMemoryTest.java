@@ -71,8 +71,8 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void acknowledgedMessagesLeaveNothingBehind() {
-        SplittableRandom random = RandomTestSeed.random("acknowledgedMessagesLeaveNothingBehind");
+    void ackingAllMessagesFreesTheirMemory() {
+        SplittableRandom random = RandomTestSeed.random("ackingAllMessagesFreesTheirMemory");
         publish(5_000, PAYLOAD);
         publish(20, "x".repeat(100_000));
         List<Long> ids = new ArrayList<>(store.receiveIds("c", 5_020));

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 /** Random histories of a queue, compared with a simple model. */
 final class QueueModelTest {
     @Test
-    void everyOperationBehavesLikeTheModel() {
-        SplittableRandom random = RandomTestSeed.random("everyOperationBehavesLikeTheModel");
+    void randomQueueOperationsMatchReferenceModel() {
+        SplittableRandom random = RandomTestSeed.random("randomQueueOperationsMatchReferenceModel");
         for (int round = 0; round < 12; round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, false);
             QueueReferenceModel model = new QueueReferenceModel();

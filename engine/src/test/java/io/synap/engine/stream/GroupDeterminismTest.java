@@ -34,8 +34,8 @@ final class GroupDeterminismTest {
     private SplittableRandom random = new SplittableRandom(0);
 
     @Test
-    void imageAndTheLogBehindItGiveTheSameState() throws IOException {
-        random = RandomTestSeed.random("imageAndTheLogBehindItGiveTheSameState");
+    void snapshotPlusLogReplayReproducesLiveState() throws IOException {
+        random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
         for (int round = 0; round < 10; round++) {
             try (SharedGroupFixture store = new SharedGroupFixture(random.nextLong());
                     SharedGroupFixture copy = new SharedGroupFixture(random.nextLong())) {

@@ -32,8 +32,8 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void everythingComesBackWhenRoomsAreRemoved() {
-        SplittableRandom random = RandomTestSeed.random("everythingComesBackWhenRoomsAreRemoved");
+    void deletingAllRoomsFreesAllMemory() {
+        SplittableRandom random = RandomTestSeed.random("deletingAllRoomsFreesAllMemory");
         RandomRoomOperations history = new RandomRoomOperations(random, 5, 80);
         for (int i = 0; i < 5_000; i++) {
             store.now = history.now;

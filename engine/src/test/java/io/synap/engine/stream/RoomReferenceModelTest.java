@@ -27,8 +27,8 @@ final class RoomReferenceModelTest {
     private static final int VERSION_BYTES = 8;
 
     @Test
-    void everyOperationBehavesLikeTheModel() {
-        SplittableRandom random = RandomTestSeed.random("everyOperationBehavesLikeTheModel");
+    void randomRoomOperationsMatchReferenceModel() {
+        SplittableRandom random = RandomTestSeed.random("randomRoomOperationsMatchReferenceModel");
         for (int appends : new int[] {30, 60, 90}) {
             RandomRoomOperations history = new RandomRoomOperations(random, 3, appends);
             RoomReferenceModel model = new RoomReferenceModel();
@@ -184,8 +184,8 @@ final class RoomReferenceModelTest {
     }
 
     @Test
-    void decodedAndEncodedAgainEveryOperationKeepsItsBytes() {
-        SplittableRandom random = RandomTestSeed.random("decodedAndEncodedAgainEveryOperationKeepsItsBytes");
+    void operationsRoundTripThroughCodecByteForByte() {
+        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
         RandomRoomOperations history = new RandomRoomOperations(random, 3, 60);
         for (int i = 0; i < 5_000; i++) {
             Operation operation = history.next();
@@ -213,8 +213,8 @@ final class RoomReferenceModelTest {
     }
 
     @Test
-    void imageInAnyOrderAndTheLogBehindItGiveTheSameState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("imageInAnyOrderAndTheLogBehindItGiveTheSameState");
+    void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("shuffledSnapshotItemsPlusLogReplayReproduceLiveState");
         for (int round = 0; round < 6; round++) {
             RandomRoomOperations history = new RandomRoomOperations(random, 4, 75);
             try (RoomEngineFixture store = new RoomEngineFixture(random.nextLong());

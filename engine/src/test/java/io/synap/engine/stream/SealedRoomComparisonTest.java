@@ -37,8 +37,8 @@ final class SealedRoomComparisonTest {
 
     @Test
     @Tag("nightly")
-    void manyHistoriesGiveTheSameReplies() throws IOException {
-        compare("manyHistoriesGiveTheSameReplies", 60);
+    void sealedAndUnsealedRoomsGiveTheSameRepliesOverSixtyRandomRuns() throws IOException {
+        compare("sealedAndUnsealedRoomsGiveTheSameRepliesOverSixtyRandomRuns", 60);
         assertThat(reached).containsKeys("seal", "reseal", "sealed dead letter", "copied run", "miss");
     }
 

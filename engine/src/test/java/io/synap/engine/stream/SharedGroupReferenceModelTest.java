@@ -34,8 +34,8 @@ final class SharedGroupReferenceModelTest {
     private final List<SharedGroupFixture.Out> receipts = new ArrayList<>();
 
     @Test
-    void aGroupBehavesLikeItsModel() throws IOException {
-        random = RandomTestSeed.random("aGroupBehavesLikeItsModel");
+    void randomConsumerGroupOperationsMatchReferenceModel() throws IOException {
+        random = RandomTestSeed.random("randomConsumerGroupOperationsMatchReferenceModel");
         store.close();
         for (Config config : CONFIGS) {
             for (int round = 0; round < Integer.getInteger("synap.rounds", 2); round++) {

@@ -82,7 +82,7 @@ class ComposeClusterTest {
     }
 
     @Test
-    void confirmedWritesSurviveTheLeader() {
+    void acknowledgedWritesSurviveKillOfLeaderContainer() {
         IntStream.range(0, 60).forEach(each -> write(1 + each % 3, each));
         int leader = leader(1);
         List<Integer> others = IntStream.rangeClosed(1, 3)

@@ -28,21 +28,6 @@ public interface RedisCommandBridge {
         public static final ConnectionState DEFAULT = new ConnectionState(0, true);
     }
 
-    /**
-     * Signals that a command was refused in a later event loop iteration without changing anything, so it can be
-     * retried on another node.
-     */
-    final class UnexecutedCommandException extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
-        final SynapException refusal;
-
-        public UnexecutedCommandException(SynapException refusal) {
-            super(null, refusal, false, false);
-            this.refusal = refusal;
-        }
-    }
-
     /** Creates the bridge of an event loop. Thread-safe. */
     interface Source {
         /** @param replyBytesMax a longer reply is the error REPLY_TOO_LARGE */

@@ -123,7 +123,7 @@ final class RequestRouter {
 
     /** As {@link #reroute}, for a request whose awaited result is a failure. */
     boolean rerouteAwaited(PendingReply reply, Throwable failure) {
-        if (failure instanceof RedisCommandBridge.UnexecutedCommandException unexecuted) {
+        if (failure instanceof UnexecutedCommandException unexecuted) {
             // Reset the accessor, which other commands have used in the meantime.
             access.beginCommand();
             return reroute(reply, unexecuted.refusal);

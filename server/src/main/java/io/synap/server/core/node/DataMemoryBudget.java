@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 public final class DataMemoryBudget {
     private static final int SHORT_ERROR_BYTES = 64;
 
-    final GroupPressure groupPressure = new GroupPressure();
+    final GroupMemoryPressure groupPressure = new GroupMemoryPressure();
 
     private final LongSupplier used;
     private final ExtensionMemoryBudget extensions = new ExtensionMemoryBudget(this);
@@ -117,49 +117,5 @@ public final class DataMemoryBudget {
     public long freeBytes() {
         long max = maxBytes;
         return max == 0 ? Long.MAX_VALUE : max - used.getAsLong();
-    }
-
-    /**
-     * Decides when shared consumer groups are {@linkplain ShardStreamStore#throttle throttled}. Thread-safe.
-     *
-     * <p>Full memory must not stop a group, because acknowledgements may be the only way to free memory. But every
-     * group can have every event pending, so the growth of pending entries above the limits needs a bound.
-     */
-    static final class GroupPressure {
-        /** Groups may exceed a limit by an eighth of the reserve, which leaves most of it to the extensions. */
-        private static final int RESERVE_DIVISOR = 8;
-
-        /**
-         * Caps the groups' excess below the level at which scripts are refused, because scripts can acknowledge events
-         * too.
-         */
-        private static final long EXCESS_BYTES_MAX = 16L << 20;
-
-        /** Counts the starts and ends of throttling periods, so it is odd while groups are throttled. */
-        private final AtomicLong transitions = new AtomicLong();
-
-        boolean isActive() {
-            return transitions.get() % 2 != 0;
-        }
-
-        /**
-         * Checks the memory usage, and returns the number of the current throttling period; 0 if groups are not
-         * throttled.
-         */
-        long update(DataNode node) {
-            DataMemoryBudget budget = node.budget();
-            long before = transitions.get();
-            boolean wasActive = before % 2 != 0;
-            long free = Math.min(budget.freeBytes(), budget.messagingFreeBytes(node.engine()));
-            long excessMax = Math.min(budget.extensions().reserveBytes() / RESERVE_DIVISOR, EXCESS_BYTES_MAX);
-            // Hysteresis: throttling ends at half of the excess at which it starts, because each end wakes the waiters
-            // of all rooms.
-            boolean isActive = -free > (wasActive ? excessMax / 2 : excessMax);
-            if (isActive != wasActive && transitions.compareAndSet(before, before + 1) && wasActive) {
-                node.waiters().wakeForRooms();
-            }
-            long after = transitions.get();
-            return after % 2 != 0 ? after : 0;
-        }
     }
 }

@@ -262,7 +262,7 @@ final class WriteAdmissionControl {
         charge(bytes, logBytes);
     }
 
-    /** Admits a group's read or claim in its locked shard, and may lower its count. See {@link DataMemoryBudget.GroupPressure}. */
+    /** Admits a group's read or claim in its locked shard, and may lower its count. See {@link GroupMemoryPressure}. */
     boolean admitsDelivery(Shard shard, long operation) {
         long period = fits(1, false) && !budget.groupPressure.isActive() ? 0 : budget.groupPressure.update(node);
         return period == 0 || shard.streams().throttle(operation, period);

@@ -66,7 +66,7 @@ class TransportParityTest {
 
     @ParameterizedTest
     @EnumSource
-    void keys(Way way) throws Exception {
+    void keyValueCommandsWorkEmbeddedAndOverTheNetwork(Way way) throws Exception {
         TestServer server = server();
         try (SynapClient client = way.client(server)) {
             BlockingKv<String> kv = client.kv().blocking();

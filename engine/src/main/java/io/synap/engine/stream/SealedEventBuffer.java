@@ -1,0 +1,96 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.HistoryFileReferences;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Sealed events with their fields, which are copied from the store's cache. Confined to its shard's lock. They have the form of any
+ * other {@link StoredStreamEvent}.
+ */
+final class SealedEventBuffer {
+    private final LargeValueAllocator largeValues;
+    private final NativeBuffer buffer = NativeBuffer.uncounted(0);
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
+    private final List<Long> values = new ArrayList<>();
+    private long used;
+
+    SealedEventBuffer(LargeValueAllocator largeValues) {
+        this.largeValues = largeValues;
+    }
+
+    /** Adds a sealed event; returns its position, or -1 if its fields are not in the cache. */
+    long add(long sealed, HistoryFileStore store) {
+        int flags = (StoredStreamEvent.flags(sealed) & ~StoredStreamEvent.SEALED) | StoredStreamEvent.LOADED;
+        boolean large = (flags & StoredStreamEvent.LARGE) != 0;
+        int head = StoredStreamEvent.headerLength(flags);
+        int length = head + (large ? Long.BYTES : SealedEventReference.length(sealed));
+        long block = buffer.ensure(used + StreamEventChunk.HEADER_BYTES + length, used) + used;
+        long event = block + StreamEventChunk.HEADER_BYTES;
+        if (!(large ? readLarge(sealed, store, event + head) : read(sealed, store, event + head))) {
+            return -1;
+        }
+        RawMemory.copy(StoredStreamEvent.block(sealed), block, StreamEventChunk.HEADER_BYTES);
+        RawMemory.copy(sealed, event, head);
+        StoredStreamEvent.updateBlockOffset(event, block);
+        RawMemory.putShort(event + 2, (short) length);
+        RawMemory.putByte(event + 6, (byte) flags);
+        int fields = 0;
+        for (cursor.of(event); fields <= StoredStreamEvent.FIELDS_COUNTED_MAX && cursor.next(); ) {
+            fields++;
+        }
+        RawMemory.putByte(event + 7, (byte) fields);
+        used += StreamEventChunk.HEADER_BYTES + length;
+        return event - buffer.address();
+    }
+
+    private static boolean read(long sealed, HistoryFileStore store, long target) {
+        int length = SealedEventReference.length(sealed);
+        return length == 0
+                || store.read(
+                        SealedEventReference.fileId(sealed), SealedEventReference.position(sealed), length, target);
+    }
+
+    private boolean readLarge(long sealed, HistoryFileStore store, long target) {
+        HistoryFileId fileId = SealedEventReference.fileId(sealed);
+        int position = SealedEventReference.position(sealed);
+        int length = SealedEventReference.length(sealed);
+        long value = largeValues.create(length);
+        for (int at = 0; at < length; at += LargeValueAllocator.CHUNK_BYTES) {
+            int part = Math.min(LargeValueAllocator.CHUNK_BYTES, length - at);
+            if (!store.read(fileId, position + at, part, LargeValueAllocator.address(value, at))) {
+                largeValues.disown(value);
+                return false;
+            }
+        }
+        values.add(value);
+        RawMemory.putLong(target, value);
+        return true;
+    }
+
+    /** The address of the event at a position; valid until the next change. */
+    long event(long position) {
+        return buffer.address() + position;
+    }
+
+    void clear() {
+        while (!values.isEmpty()) {
+            largeValues.disown(values.removeLast());
+        }
+        used = 0;
+    }
+
+    /** Removes the events and frees their memory. */
+    void free() {
+        clear();
+        buffer.shrinkTo(0);
+    }
+}

@@ -1,0 +1,79 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.tiering.HistoryFileOutlineReader;
+import io.synap.engine.tiering.HistoryFileRangeCollector;
+import io.synap.engine.tiering.SealedHistoryFile;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.tiering.HistoryFileId;
+
+/**
+ * The location of a sealed event's fields, stored in place of the fields in the {@link StoredStreamEvent}.
+ * Stateless flyweight over the event's address.
+ *
+ * <pre>
+ *  0  i64  history file id, high half
+ *  8  i64  history file id, low half
+ * 16  i32  length of the file's content
+ * 20  i32  position of the fields in the content
+ * 24  i32  length of the fields
+ * 28  i32  the event's index in the file. For a retained dead letter, any value
+ *          but {@link #ISOLATED} makes a reseal due
+ * </pre>
+ */
+final class SealedEventReference {
+    static final int BYTES = 32;
+    /** Marks a dead letter whose history file contained only dead letters when it was resealed. */
+    static final int ISOLATED = -1;
+
+    private SealedEventReference() {}
+
+    static void write(long event, SealedHistoryFile file, int position, int length, int index) {
+        long at = StoredStreamEvent.body(event);
+        moveTo(event, file.id(), index);
+        RawMemory.putInt(at + 16, file.contentLength());
+        RawMemory.putInt(at + 20, position);
+        RawMemory.putInt(at + 24, length);
+    }
+
+    /** Points the event to the same range of another history file. */
+    static void moveTo(long event, HistoryFileId fileId, int index) {
+        long at = StoredStreamEvent.body(event);
+        RawMemory.putLong(at, fileId.high());
+        RawMemory.putLong(at + 8, fileId.low());
+        setIndex(event, index);
+    }
+
+    static HistoryFileId fileId(long event) {
+        long at = StoredStreamEvent.body(event);
+        return new HistoryFileId(RawMemory.getLong(at), RawMemory.getLong(at + 8));
+    }
+
+    static int contentLength(long event) {
+        return RawMemory.getInt(StoredStreamEvent.body(event) + 16);
+    }
+
+    static int position(long event) {
+        return RawMemory.getInt(StoredStreamEvent.body(event) + 20);
+    }
+
+    static int length(long event) {
+        return RawMemory.getInt(StoredStreamEvent.body(event) + 24);
+    }
+
+    /** Adds the fields of an event to the ranges if it is sealed. */
+    static void collect(long event, HistoryFileRangeCollector ranges) {
+        if (StoredStreamEvent.isSealed(event)) {
+            ranges.add(fileId(event), position(event), length(event));
+        }
+    }
+
+    static void setIndex(long event, int index) {
+        RawMemory.putInt(StoredStreamEvent.body(event) + 28, index);
+    }
+
+    static int index(long event) {
+        return RawMemory.getInt(StoredStreamEvent.body(event) + 28);
+    }
+}

@@ -1,0 +1,25 @@
+package io.synap.server.core.dispatch;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Signals that a command was refused in a later event loop iteration without changing anything, so it can be
+ * retried on another node.
+ */
+public final class UnexecutedCommandException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    final SynapException refusal;
+
+    public UnexecutedCommandException(SynapException refusal) {
+        super(null, refusal, false, false);
+        this.refusal = refusal;
+    }
+}
