@@ -14,7 +14,7 @@ run_test() {
 }
 
 run_bench() {
-    # The guard would call a change harmless that its build does not contain.
+    # With a stale build, the regression guard would pass a change that it has not measured.
     if [[ ${1:-} == guard ]] && is_built && [[ -n $(newer_source) ]]; then
         run_build
     fi
@@ -36,7 +36,7 @@ run_package() {
 
 # Builds modules $2; with $1 missing only what is not built yet. If the server is among them, it makes the start-up caches:
 # at once, with $3 later in the background, with $3 never not at all.
-# Two launchers at once build one after the other.
+# A lock serializes concurrent builds.
 build() {
     [[ -w $home && (! -e $home/target || -w $home/target) ]] ||
         fail "no permission to build in $home; build as its owner, or in a copy."
@@ -62,7 +62,7 @@ build() {
             nice bash "$home/synap" aot </dev/null >"$home/target/start-up-caches.log" 2>&1 &
         else
             note "making the start-up caches …"
-            make_start_up_caches || note "going on without start-up caches"
+            make_start_up_caches || note "continuing without start-up caches"
         fi
     ) 9>"$home/target/build.lock"
 }
@@ -78,7 +78,7 @@ run_maven() {
 }
 
 maven() (
-    command -v mvn >/dev/null || fail "there is no Maven to build Synap." \
+    command -v mvn >/dev/null || fail "Maven is required to build Synap." \
         "Install Maven 3.8 or later: apt install maven, brew install maven, or sdk install maven."
     # On this JDK Maven compiles all modules in its own JVM; otherwise it looks for one, and starts javac for each.
     find_java_version "$java_home"
@@ -90,7 +90,7 @@ maven() (
     cd "$home" && mvn -P'!ci,!micro' "$@"
 )
 
-# Of all that Maven prints, shows the name of each module and what is wrong.
+# Filters Maven's output down to module names and problems.
 show_progress() {
     local line name
     while IFS= read -r line; do

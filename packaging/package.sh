@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # home, program and java_home are the launcher's
 
-# What the server and its libraries use, and what operators need with SYNAP_JAVA_OPTS: agents, JMX.
+# The JDK modules that the server and its libraries use, and those operators need with SYNAP_JAVA_OPTS: agents, JMX.
 runtime_modules=java.base,java.instrument,java.logging,java.management,java.naming,java.net.http,java.transaction.xa,java.xml
 runtime_modules+=,jdk.charsets,jdk.jfr,jdk.management,jdk.management.agent,jdk.net,jdk.unsupported
 
@@ -37,7 +37,7 @@ make_packages() {
     (cd "$packages" && ls -sh ./*) >&2
 }
 
-# Puts into folder $1 what an installation consists of.
+# Assembles the installation tree in folder $1.
 fill_tree() {
     local tree=$1
     mkdir -p "$tree/bin"

@@ -4,7 +4,7 @@
 
 # $1 is NAME, package/NAME or NAME#method, of any tier, or several with commas; the other arguments are Maven's.
 test_one() {
-    [[ ${1:-} == [A-Za-z]* ]] || fail "usage: ./synap test NAME[#METHOD] [OPTIONS OF MAVEN], such as: ./synap test HashSlotsTest"
+    [[ ${1:-} == [A-Za-z]* ]] || fail "usage: ./synap test NAME[#METHOD] [MAVEN OPTIONS], such as: ./synap test HashSlotsTest"
     local names=$1 name class found modules='' phase=test surefire=none failsafe=none status=0
     shift
     cd "$home" || exit

@@ -17,7 +17,7 @@ make_start_up_caches() {
         rm -f "$program"/synap-cluster.aot{,.jdk}
         note "the cache for cluster members was removed; ${0##*/} aot --cluster makes it again"
     fi
-    # What an interrupted run has left.
+    # Removes the leftovers of an interrupted run.
     find "$program" -maxdepth 1 -name '*.aot.[0-9]*' -mmin +30 -delete
     folder=$(mktemp -d)
     : >"$folder/began"
@@ -48,7 +48,7 @@ trial() {
     local folder=$1 work=$2 pid ready status=0
     shift 2
     : >"$folder/out"
-    # One value of each form, so that reading a file is learnt too.
+    # One value of each form, so that the training covers the YAML parser.
     printf 'http:\n  port: 0\n  allowed_origins: [loopback] # the default\n' >"$folder/config.yml"
     (
         options=${SYNAP_JAVA_OPTS:-}
@@ -103,7 +103,7 @@ fill() {
 }
 
 # Sends the common requests over RESP and HTTP, events and messages so often that their code is known to be hot;
-# what fails does not matter.
+# failures are ignored.
 exercise() {
     local http=$1 resp=$2 round
     exercise_rooms_and_queues "$resp" || true

@@ -105,7 +105,7 @@ test('the first administrator creates a role, a user and a key, and takes them a
   await shows(row(page, 'shopper'), 'kv:shop:*=read,write');
 
   await tab('Users');
-  await act(page, 'Create a user', 'Create', { Name: 'shop', 'Further permissions': 'queue:orders=write' });
+  await act(page, 'Create a user', 'Create', { Name: 'shop', 'Additional permissions': 'queue:orders=write' });
   await button(page, 'Rights: shop').click();
   await page.getByLabel('shopper').check();
   await button(page, 'Save').click();

@@ -70,7 +70,7 @@ test('the leader is drained', async ({ page }) => {
       if (await page.getByRole('dialog').getByRole('alert').isVisible()) await button(page, 'Drain').click();
       return page.getByRole('status').textContent();
     }, LONG)
-    .toMatch(/has handed over|does not lead/);
+    .toMatch(/transferred leadership|is not the leader/);
 
   await shows(page.getByRole('main'), new RegExp(`Leader (?!${drained})n\\d.* 3 of 3 .*64: 0–63`));
   await shows(member(page, drained), /follower this server.*lag \d/);

@@ -92,7 +92,7 @@ test('a hash is paged and searched, and a concurrent change of a field is report
   await button(dialog, 'Save anyway').click();
   await shows(keyOf(page).getByRole('table'), /f2999 ?mine/);
   await act(page, 'Add field', 'Add', { Field: 'f1', Value: 'again' });
-  await shows(dialog, 'exists already');
+  await shows(dialog, 'already exists');
   expect(items('HGET h f1')).toBe('v1');
 });
 
@@ -156,7 +156,7 @@ test('scores keep all their digits, and an edited member keeps the TTL of its ke
   await done(page, 'Edit member only', 'Save', { Member: 'changed' });
   await done(page, 'Add member', 'Add', { Member: 'other' });
   await act(page, 'Edit member other', 'Save', { Member: 'changed' });
-  await shows(page.getByRole('dialog'), 'exists already');
+  await shows(page.getByRole('dialog'), 'already exists');
   expect(items('SORT s ALPHA')).toBe('changed other');
   expect(redis('TTL s')).not.toContain('-');
 });

@@ -46,7 +46,7 @@ test('an edit keeps line ends and the time to live, and reports a concurrent cha
   await api.kv.set(MARKUP, MARKUP, { keepTtl: true });
   await button(dialog, 'Save').click();
   await shows(dialog, 'another client has changed the key');
-  await shows(dialog.getByRole('group', { name: 'The present value' }), MARKUP);
+  await shows(dialog.getByRole('group', { name: 'The current value' }), MARKUP);
   expect(await api.kv.get(MARKUP)).toBe(MARKUP);
 
   await button(dialog, 'Save anyway').click();
@@ -63,7 +63,7 @@ test('a key is created once, also with a name that no path can hold', async ({ p
   await act(page, 'Create a key', 'Create', { Name: '.', Value: 'first', 'TTL (seconds)': '600' });
   await shows(keyOf(page), /TTL ?[\d.]+ min.*first/);
   await act(page, 'Create a key', 'Create', { Name: '.', Value: 'second' });
-  await shows(page.getByRole('dialog').locator('small.bad'), 'exists already');
+  await shows(page.getByRole('dialog').locator('small.bad'), 'already exists');
   expect(await api.kv.get('.')).toBe('first');
 });
 
@@ -105,7 +105,7 @@ test('a key is renamed without overwriting another, also with control characters
   const name = await field.inputValue();
   await field.fill('taken');
   await button(dialog, 'Rename').click();
-  await shows(dialog, 'exists already');
+  await shows(dialog, 'already exists');
   await field.fill(`${name}!`);
   await button(dialog, 'Rename').click();
 

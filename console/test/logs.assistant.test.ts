@@ -163,7 +163,7 @@ test('providers are chosen and tested, and the chat streams, stops and falls bac
   await button(page, 'Reset the breaker of spare').click();
   await shows(page.getByRole('row', { name: 'spare' }), /admits calls ?0/);
   await act(page, 'Clear the cache', 'Clear');
-  await shows(page.locator('body'), 'The cache had 1 answer.');
+  await shows(page.locator('body'), 'Cleared 1 cached answer.');
   await api.http('PUT', `${SHOP}/ai`, { body: { providers: ['local'] } });
 
   await button(page, 'Chat').click();

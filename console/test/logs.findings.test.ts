@@ -93,13 +93,13 @@ test('the timeline finds the skew of a clock, and corrects the order of entries'
   await page.goto('/#/logs?name=outage&tab=timeline');
   const lanes = page.getByRole('region', { name: 'Sources over time' });
   const entries = page.getByRole('table', { name: 'Important entries' });
-  await shows(lanes, /shop\.log.*Reference clock.*database\.log.*12 errors Clock 1\.5 min ahead/);
+  await shows(lanes, /shop\.log.*Reference clock.*database\.log.*12 errors Clock 1 min 30 s ahead/);
   await shows(entries, /requests wait.*order 7 failed.*08:08:30\.000.*process 7/);
   await page.getByRole('switch').check();
   await shows(entries, /08:07:00\.000.*process 7.*, 7 requests wait.*order 7 failed/);
   await checkView(page);
   await page.getByRole('link', { name: 'Use as the reference: database.log' }).click();
-  await shows(lanes, /shop\.log.*Clock 1\.5 min behind/);
+  await shows(lanes, /shop\.log.*Clock 1 min 30 s behind/);
   await lanes.getByLabel('shop.log', { exact: true }).check();
   await button(page, 'Show only the checked').click();
   await shows(lanes, /^(?!.*database).*shop\.log/);

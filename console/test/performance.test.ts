@@ -30,9 +30,9 @@ test('an operation is compared with its baseline, and a rule watches it', async 
   await page.getByLabel('Id', { exact: true }).fill('server');
   await page.getByLabel('Kind').selectOption('performance');
   await button(page, 'Save').click();
-  await shows(page.getByRole('table', { name: 'Rules' }), 'any figure of the server above its threshold');
+  await shows(page.getByRole('table', { name: 'Rules' }), 'any metric of the server above its threshold');
   await page.goto('/#/performance?tab=alerts');
-  await shows(page.getByRole('table'), /server.*any figure of the server above its threshold ?admins/);
+  await shows(page.getByRole('table'), /server.*any metric of the server above its threshold ?admins/);
 });
 
 test('a benchmark is started and read', async ({ page }) => {

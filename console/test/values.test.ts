@@ -30,5 +30,6 @@ test('offsets that a crash has skipped are not counted', () => {
 
 test('figures have units', () => {
   expect([0, 1536, NaN].map(bytes)).toEqual(['0 B', '1.5 KiB', '–']);
-  expect([0.0005, 1500, 90_000].map(duration)).toEqual(['0.5 µs', '1.5 s', '1.5 min']);
+  expect([0.0005, 1500, 90_000].map(duration)).toEqual(['0.5 µs', '1.5 s', '1 min 30 s']);
+  expect([-98_400, 3_599_900, 129_600_000].map(duration)).toEqual(['-1 min 38 s', '1 h', '1 d 12 h']);
 });

@@ -198,7 +198,7 @@ class Calls:
         while queue := self._cancels or (can_wait and self._held) or self._unsent:
             call = next(iter(queue.values()))
             if call.in_doubt and time.monotonic() > call.repeat_until:
-                self.fail(call, UnavailableError("CONNECTION_LOST", "it is too late to repeat the call"))
+                self.fail(call, UnavailableError("CONNECTION_LOST", "it is too late to retry the call"))
                 continue
             wait_millis = call.wait_millis_left()
             if wait_millis and not can_wait:

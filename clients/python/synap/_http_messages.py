@@ -61,7 +61,7 @@ class ResponseReader:
         received = self._received
         received += chunk
         if len(received) > ANSWER_BYTES_MAX:
-            raise ServerFaultError("PROTOCOL_BROKEN", f"the answer has more than {ANSWER_BYTES_MAX} bytes")
+            raise ServerFaultError("PROTOCOL_BROKEN", f"the response exceeds {ANSWER_BYTES_MAX} bytes")
         if not chunk:
             return self._parse(ended=True)
         if len(received) < self._length or b"\r\n\r\n" not in received[-4 if self._is_chunked else 0 :]:
@@ -91,4 +91,4 @@ def problem(status: int, body: bytes) -> SynapError:
         return server_error(fields["code"], fields.get("detail") or fields["error"], status)
     except (ValueError, KeyError, TypeError):
         text = body[:200].decode(errors="replace")
-        return ServerFaultError("PROTOCOL_BROKEN", f"the answer has the status {status}: {text!r}", status)
+        return ServerFaultError("PROTOCOL_BROKEN", f"the server returned HTTP {status}: {text!r}", status)

@@ -60,7 +60,7 @@ class Handshake:
             raise problem(response.status, response.body)
         digest = hashlib.sha1((self._key + _ACCEPT_SUFFIX).encode(), usedforsecurity=False).digest()
         if response.headers["Sec-WebSocket-Accept"] != base64.b64encode(digest).decode():
-            raise ConnectionError("the answer is not the handshake of a WebSocket")
+            raise ConnectionError("the response is not a WebSocket handshake")
         return WebSocket(response.rest)
 
 
@@ -129,7 +129,7 @@ class WebSocket:
         if opcode not in (_CONTINUATION, _TEXT, _CLOSE, _PING, _PONG) or size >= 0x80:
             raise ProtocolError(1002, f"a frame starts with {unread[:2].hex()}")
         if opcode >= _CLOSE and (size > 125 or not final):
-            raise ProtocolError(1002, "a control frame is too long or in fragments")
+            raise ProtocolError(1002, "a control frame is too long or fragmented")
         start = {126: 4, 127: 10}.get(size, 2)
         if len(unread) < start:
             return None

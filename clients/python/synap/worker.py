@@ -102,7 +102,7 @@ class Worker:
         if isinstance(error, InvalidRequestError):
             raise error
         if failures == 0 and not self._stopping.is_set():
-            log.warning("the worker of %s tries again after %s", self._name, error)
+            log.warning("the worker of %s retries after %s", self._name, error)
         self._stopping.wait(pause(failures, self._link.options.backoff))
 
 

@@ -228,7 +228,7 @@ export class Calls implements LinkUser {
     if (call.sent || this.#pause || this.#link.state !== 'connected') return;
     if (call.waitMs && !this.#canWait()) return this.#park(call);
     if (call.doubt && Date.now() - (call.firstSentAt ?? 0) > REPEAT_MS_MAX) {
-      const message = 'the connection was lost for too long to repeat the call';
+      const message = 'the connection was lost for too long to retry the call';
       return this.#fail(call, { code: 'CONNECTION_LOST', message });
     }
     if (call.waitMs) this.#waiting++;

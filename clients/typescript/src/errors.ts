@@ -66,7 +66,7 @@ export class SynapError extends Error {
 
 /** The error of a call that got no answer. `doubt`: it is a write, and the server can have received it. */
 export function unanswered(code: string, message: string, doubt: boolean, cause?: unknown): SynapError {
-  const text = doubt ? `${message}; the server can have executed the call` : message;
+  const text = doubt ? `${message}; the server may have executed the call` : message;
   return new SynapError(code, text, { retryIsSafe: true, outcomeUnknown: doubt, cause });
 }
 
@@ -94,7 +94,7 @@ export function messageOf(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message || error.name : error);
   } catch {
-    return 'a value without a text';
+    return 'an unprintable value';
   }
 }
 

@@ -36,7 +36,7 @@ export class Hashes<V = string> extends Collection<V> {
     return value === null ? null : this.decode(value);
   }
 
-  /** Those of the fields that exist. */
+  /** Returns the requested fields that exist. */
   async getMany(key: string, fields: readonly string[], call?: CommandOptions): Promise<Record<string, V>> {
     return fields.length === 0 ? {} : this.#record(await this.read('values', 'hash.mget', { key, fields }, call));
   }

@@ -122,7 +122,7 @@ export function httpChannel(settings: Settings): Channel {
   };
 }
 
-const NO_ANSWER = { success: false, payload: null, code: 'HTTP_ERROR', error: 'the answer is not from a Synap server' };
+const NO_ANSWER = { success: false, payload: null, code: 'HTTP_ERROR', error: 'the reply is not from a Synap server' };
 
 function refusalOf(error: unknown): Answer {
   const known = error instanceof SynapError ? error : invalid(messageOf(error));
@@ -194,5 +194,5 @@ async function problemOf(response: Response, writes: boolean): Promise<SynapErro
   }
   // The answer of a proxy does not say whether the server has received the request.
   const details = { status, problem, retryIsSafe: status >= 500, outcomeUnknown: writes && status >= 500 };
-  return new SynapError('HTTP_ERROR', `the answer has the status ${status}`, details);
+  return new SynapError('HTTP_ERROR', `the server returned HTTP ${status}`, details);
 }

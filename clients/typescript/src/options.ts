@@ -90,14 +90,14 @@ function baseOf(text: string): string {
     throw invalid('url must be an address such as http://127.0.0.1:15500');
   }
   if (!/^https?:$/.test(url.protocol)) throw invalid(`url must start with http, https, ws or wss, not ${url.protocol}`);
-  if (url.username || url.password) throw invalid('url must not contain a login; use the options user and password');
+  if (url.username || url.password) throw invalid('url must not contain credentials; set user and password instead');
   return url.origin + url.pathname.replace(/\/(ws\/?)?$/, '');
 }
 
 export async function tokenOf({ token }: Settings): Promise<string | undefined> {
   const text = (typeof token === 'function' ? await token() : token)?.trim();
   // The error of fetch would contain the token.
-  if (text && /[^ -~]/.test(text)) throw invalid('the token contains characters that a header cannot have');
+  if (text && /[^ -~]/.test(text)) throw invalid('the token contains characters that are invalid in a header');
   return text;
 }
 

@@ -115,7 +115,7 @@ export class Batches {
       const body = new Blob(this.#lines.slice(0, count) as BlobPart[], { type: 'application/x-ndjson' });
       const options = { body, timeoutMs: this.#settings.timeoutMs };
       const answer = Object(await request(this.#settings, 'POST', this.#route, options, bodyOf));
-      if (!Number.isInteger(answer.accepted)) throw new Error('the answer is not from a Synap server');
+      if (!Number.isInteger(answer.accepted)) throw new Error('the response is not from a Synap server');
       this.#counts.accepted += answer.accepted;
       this.#counts.rejected += this.#remove(count) - answer.accepted;
       this.#failures = 0;

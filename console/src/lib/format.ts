@@ -24,18 +24,30 @@ export const bytes = inUnits(
   '0 B',
 );
 
-/** Of milliseconds. */
-export const duration = inUnits(
+const shortDuration = inUnits(
   [
-    [86_400_000, 'd'],
-    [3_600_000, 'h'],
-    [60_000, 'min'],
     [1000, 's'],
     [1, 'ms'],
     [0.001, 'µs'],
   ],
   '0 s',
 );
+const UNIT_PAIRS = [
+  [86_400_000, 'd', 3_600_000, 'h'],
+  [3_600_000, 'h', 60_000, 'min'],
+  [60_000, 'min', 1000, 's'],
+] as const;
+
+/** Formats milliseconds. A minute or more is shown in up to two whole units: 1 min 38 s. */
+export const duration = ifKnown((millis) => {
+  const rounded = Math.round(Math.abs(millis) / 1000) * 1000;
+  const pair = UNIT_PAIRS.find(([size]) => rounded >= size);
+  if (!pair) return shortDuration(millis);
+  const [majorSize, majorUnit, minorSize, minorUnit] = pair;
+  const major = `${whole.format(Math.sign(millis) * Math.floor(rounded / majorSize))} ${majorUnit}`;
+  const minor = Math.floor((rounded % majorSize) / minorSize);
+  return minor === 0 ? major : `${major} ${minor} ${minorUnit}`;
+});
 
 /** Of milliseconds since 1970, in the browser's time zone: 2026-01-31 14:05:09.120. */
 export const time = ifKnown((millis) => {

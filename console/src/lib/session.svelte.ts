@@ -35,7 +35,7 @@ class Session {
 
   async signInWithKey(token: string): Promise<void> {
     if (!/^[\x20-\x7e]+$/.test(token)) {
-      throw new Error('a key has only letters, digits and signs of ASCII');
+      throw new Error('a key must contain only printable ASCII characters');
     }
     const client = new SynapCore({ url, token });
     this.identity = await client.http<Identity>('GET', '/api/v1/auth/me', { query });

@@ -79,7 +79,7 @@
       </a>
     {/each}
   </div>
-  {#if failure || hits.length === 0}<p class="muted" role="status">{failure || 'Nothing is found.'}</p>{/if}
+  {#if failure || hits.length === 0}<p class="muted" role="status">{failure || 'No results.'}</p>{/if}
 </Dialog>
 
 <style>

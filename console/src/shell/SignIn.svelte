@@ -9,7 +9,7 @@
 </script>
 
 <h1>Sign in to Synap</h1>
-{#if session.token}<p>Your sign-in has ended. The page keeps what you have typed.</p>{/if}
+{#if session.token}<p>Your session has ended. The page keeps what you have typed.</p>{/if}
 {#if withKey}
   <Form submit="Sign in" run={() => session.signInWithKey(key.trim())} blame={() => 'key'}>
     <Field name="key" label="API key or token" type="password" required bind:value={key} />

@@ -9,7 +9,7 @@
   /** It is shown until the text changes. */
   let refusal = $state.raw<{ error: unknown; text: string }>();
   const hint = $derived(
-    draft.hex ? 'Two hexadecimal digits for each byte.' : draft.crlf ? 'Lines end with CR LF, and are saved so.' : '',
+    draft.hex ? 'Two hexadecimal digits for each byte.' : draft.crlf ? 'CRLF line endings are preserved.' : '',
   );
 
   function toggle() {

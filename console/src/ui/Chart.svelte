@@ -1,6 +1,6 @@
 <!-- @component Lines or bars over time. The legend has the last values, or those under the pointer. -->
 <script lang="ts">
-  import { bytes, count, time } from '$lib/format';
+  import { bytes, duration, count, time } from '$lib/format';
   import type { Columns } from '$lib/history.svelte';
   import { theme } from '$lib/theme.svelte';
   import { untrack } from 'svelte';
@@ -64,7 +64,7 @@
           space: 80,
           values: (_, ticks, __, ___, step) => ticks.map((tick) => clock(tick, step)),
         },
-        { ...axis, ...(format === bytes && { incrs: BYTE_STEPS }), size: 64, values: (_, ticks) => ticks.map(format) },
+        { ...axis, ...(format === bytes && { incrs: BYTE_STEPS }), size: format === duration ? 84 : 64, values: (_, ticks) => ticks.map(format) },
       ],
       series: [{}, ...Array.from({ length: lineCount }, (_, at) => line(color(colorOf(at))))],
       hooks: { setCursor: [({ cursor }) => (pointed = cursor.idx)], setSelect: [selected] },

@@ -55,7 +55,7 @@
     const subscription = client.subscribe(command, args, received, {
       onOpen: () => (open = true),
       onError: (failure) => (error = failure),
-      onGap: ({ reason }) => (gap = `${label} before ${time(Date.now())} can be missing: ${GAPS[reason]}.`),
+      onGap: ({ reason }) => (gap = `${label} before ${time(Date.now())} may be missing: ${GAPS[reason]}.`),
     });
     const stop = client.onState((state) => state === 'connected' || (open = false));
     return () => {

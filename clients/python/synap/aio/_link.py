@@ -54,7 +54,7 @@ class AsyncLink:
         self.workers: set[AsyncCloseable] = set()
         self.websocket: WebSocket | None = None
         self._closing = self.state == "closed"
-        self._reason = "the first attempt to connect has not ended"
+        self._reason = "the first connection attempt is pending"
         self._task: AsyncTask | None = None
         self._answered = self._worker_stopped = False
 
@@ -74,7 +74,7 @@ class AsyncLink:
         if self._closing:
             raise InvalidRequestError("CLIENT_CLOSED", "the client is closed")
         if self._task and self._task.is_current():
-            raise InvalidRequestError("WOULD_BLOCK", "a listener of the state must not call the client")
+            raise InvalidRequestError("WOULD_BLOCK", "a state listener must not call the client")
         self.resume()
 
     def resume(self) -> None:
@@ -140,7 +140,7 @@ class AsyncLink:
         if self.websocket is None:
             return UnavailableError("NOT_CONNECTED", self._reason)
         if self.calls.is_behind_window(call):
-            return UnavailableError("TOO_MANY_IN_FLIGHT", "too many calls wait for their answers")
+            return UnavailableError("TOO_MANY_IN_FLIGHT", "too many calls are in flight")
         return call.last_refusal or UnavailableError("DEADLINE_PASSED", f"{call.name} got no answer in time")
 
     def worker_stopped(self) -> None:
@@ -194,7 +194,7 @@ class AsyncLink:
             try:
                 listener(state)
             except Exception:
-                log.exception("a listener of the state has failed")
+                log.exception("a state listener has failed")
 
     async def _run(self) -> None:
         self._enter("connecting")

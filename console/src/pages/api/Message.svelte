@@ -13,6 +13,6 @@
   <Facts facts={known(of[`${prefix}headers`])} />
   {#if body}
     <Payload label="Body" value={body} />
-  {:else}<p class="muted">{of[`${prefix}body_binary`] ? 'The body is not text, and is left out.' : 'No body.'}</p>{/if}
-  {#if of[`${prefix}body_truncated`]}<p class="warn">The body was longer, and is cut.</p>{/if}
+  {:else}<p class="muted">{of[`${prefix}body_binary`] ? 'The body is binary and was omitted.' : 'No body.'}</p>{/if}
+  {#if of[`${prefix}body_truncated`]}<p class="warn">The body was truncated.</p>{/if}
 </section>

@@ -133,7 +133,7 @@
         />
       {/each}
     </div>
-    <p class="muted">The present window is not complete yet. Drag over a chart to narrow the range.</p>
+    <p class="muted">The current window is not complete yet. Drag over a chart to narrow the range.</p>
     <h2>Top endpoints</h2>
     <Table
       label="Endpoints"
@@ -143,7 +143,7 @@
       lines={10}
       empty=""
     />
-    <Cut list={endpoints} advice="They are the busiest; filter for others." />
+    <Cut list={endpoints} advice="These are the busiest endpoints. Filter to see others." />
     <h2>Countries</h2>
     <Table
       label="Countries"

@@ -68,7 +68,7 @@
 </div>
 <Problem error={!isUnreachable(all.error) && all.error} />
 {#if leaving.length > 0}
-  <p class="banner muted">Shards on their way to another group: {ranges(leaving)}.</p>
+  <p class="banner muted">Shards migrating to another group: {ranges(leaving)}.</p>
 {:else if unserved.length > 0 && groups.length > 0 && groups.every((group) => group.leader)}
   <p class="banner bad">
     No group has the shards {ranges(unserved)}. If their data is lost, <code>synap cluster take-over</code> lets a group serve

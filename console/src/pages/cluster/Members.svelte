@@ -28,7 +28,7 @@
   async function drain(node: string) {
     const { changed } = await connection.post('cluster/drain', { node });
     await ondone();
-    return changed ? `${node} has handed over to another member.` : `${node} does not lead, so there is nothing to do.`;
+    return changed ? `${node} transferred leadership to another member.` : `${node} is not the leader.`;
   }
 
   async function remove(node: string) {
@@ -42,7 +42,7 @@
   {#if name === leader}
     <Action label="Drain" title="Drain {name}" run={() => drain(name)}>
       <p>
-        Another member leads instead of {name}. Writes pause for a moment, and clients must connect again. Nothing
+        Leadership moves from {name} to another member. Writes pause for a moment, and clients must reconnect. Nothing
         acknowledged is lost.
       </p>
     </Action>

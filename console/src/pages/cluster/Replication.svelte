@@ -52,7 +52,7 @@
   ];
 
   function link({ address, stage, copied_bytes, copy_bytes, silent_seconds }: Primary): Fact[] {
-    const heard = silent_seconds === undefined ? 'not heard yet' : `heard ${duration(1000 * silent_seconds)} ago`;
+    const heard = silent_seconds === undefined ? 'no contact yet' : `last seen ${duration(1000 * silent_seconds)} ago`;
     const note = stage === 'copying' ? `${percent(copied_bytes / copy_bytes)} of ${bytes(copy_bytes)}` : heard;
     return [
       { name: 'Primary', value: address },
@@ -63,7 +63,7 @@
   async function change(route: string, body: object) {
     const { role, changed } = await connection.post<{ role: string; changed: boolean }>(`replication/${route}`, body);
     void info.refresh();
-    return changed ? `This server starts again as a ${role}.` : 'Nothing has changed.';
+    return changed ? `This server restarts as a ${role}.` : 'Nothing has changed.';
   }
 </script>
 
@@ -84,7 +84,7 @@
         {
           name: 'Role',
           value: role,
-          note: { primary: 'reads and writes', replica: 'only reads', loading: 'waits for its copy' }[role],
+          note: { primary: 'reads and writes', replica: 'read-only', loading: 'awaiting full sync' }[role],
         },
         { name: 'Operations', value: count(operations), note: 'the same on each complete copy' },
         ...(primary ? link(primary) : []),

@@ -29,5 +29,5 @@
   </p>
 {/if}
 {#each status.members.filter(({ other_limits }) => other_limits?.length) as { name, other_limits } (name)}
-  <p class="banner warn">{name} has other limits than the leader: {other_limits?.join('; ')}</p>
+  <p class="banner warn">{name} has different limits from the leader: {other_limits?.join('; ')}</p>
 {/each}

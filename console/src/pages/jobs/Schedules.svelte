@@ -34,7 +34,7 @@
   {@const own = path`/jobs/schedules/${id}`}
   {@const [label, verb] = paused ? ['Resume', 'resume'] : ['Pause', 'pause']}
   <Action label="Run now" title="Run now: {id}" run={() => start(own)}>
-    <p>This publishes a job beside those of its ticks.</p>
+    <p>This publishes a job in addition to the scheduled runs.</p>
   </Action>
   <Action {label} title="{label} {id}" run={() => change('POST', `${own}/${verb}`, `${verb}d`)} />
   <button aria-label="Edit {id}" onclick={() => (editing = { schedule })}>Edit</button>

@@ -20,7 +20,7 @@
   const unit = $derived(TYPES[type].unit);
   let draft = $state.raw(new ElementDraft());
   let overwrite = $state(false);
-  /** As it was when the dialog opened. A reload can put another element of a list into this row. */
+  /** The element when the dialog opened. A reload can put another element of a list into this row. */
   let opened: Element | undefined;
 
   const subject = () => (type === 'list' ? (opened ?? element) : element);
@@ -55,5 +55,5 @@
   </Action>
 {/if}
 <Action danger label="Delete" title="Delete {title}" run={remove} onopen={() => (opened = element)}>
-  <p>This deletes the {unit} for good. The key is deleted with its last {unit}.</p>
+  <p>This deletes the {unit} permanently. The key is deleted with its last {unit}.</p>
 </Action>

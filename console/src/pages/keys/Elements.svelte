@@ -129,10 +129,10 @@
     key={idOf}
     lines={Math.max(6, Math.floor((innerHeight.current ?? 0) / 36) - 14)}
     empty={poll.value?.next
-      ? 'None is found so far. Next searches on.'
+      ? 'No matches yet. Next continues the scan.'
       : match
         ? `No ${unit} matches.`
-        : 'None is here.'}
+        : 'This page is empty.'}
   />
 {/if}
 <nav class="row" aria-label="Pages of the key">

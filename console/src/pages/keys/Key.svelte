@@ -131,7 +131,7 @@
           />
         </Action>
         <Action danger label="Delete" title="Delete {title}" run={() => removeKey(type)}>
-          <p>This deletes the key and its {type === 'string' ? 'value' : lengthOf(info)} for good.</p>
+          <p>This deletes the key and its {type === 'string' ? 'value' : lengthOf(info)} permanently.</p>
         </Action>
       {:else if permission.value === false}
         <span class="badge muted">read-only</span>
@@ -142,7 +142,7 @@
         {#if key.database === 0}<a href={link('rooms', { name: key.name })}>Open the room</a>{:else}Read it with XRANGE.{/if}
       </p>
     {:else if info === null}
-      <p>The key does not exist. It can have expired or been deleted.</p>
+      <p>The key does not exist. It may have expired or been deleted.</p>
     {:else if !poll.error}
       <p class="muted">Loading…</p>
     {/if}

@@ -160,7 +160,7 @@
     selected={({ key }) => key !== undefined && key.name === selected}
     lines={Math.max(8, Math.floor((innerHeight.current ?? 0) / 36) - 9)}
     empty={!ended
-      ? 'None is found so far.'
+      ? 'No matches yet.'
       : query.pattern === '*' && !query.type
         ? `Database ${query.database} has no key that you can read.`
         : 'No key matches.'}

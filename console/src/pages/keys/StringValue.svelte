@@ -59,8 +59,8 @@
       >
         <BytesField name="value" label="Value" bind:draft />
         {#if conflict && expected}
-          <h3>The present value</h3>
-          <Payload label="The present value" value={expected} />
+          <h3>The current value</h3>
+          <Payload label="The current value" value={expected} />
         {:else if conflict}
           <p>The key no longer exists. Saving creates it again, without a TTL.</p>
         {/if}

@@ -3,10 +3,10 @@ import { route, type Parameters } from '$lib/route.svelte';
 
 export const DATABASES = 16;
 
-/** Those that describe the open key. */
+/** The URL parameters that describe the open key. */
 const OF_KEY: Parameters = { name: undefined, match: undefined, from: undefined, order: undefined };
 
-/** The present view with this key open, or with none. */
+/** The URL of the current view with this key open, or with none. */
 export const keyLink = (name?: string) => route.with({ ...OF_KEY, tab: undefined, name });
 
 export const databaseLink = (database: number) => route.with({ ...OF_KEY, db: database ? `${database}` : undefined });

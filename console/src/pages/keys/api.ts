@@ -126,7 +126,7 @@ export function writeString(key: KeyAddress, value: Uint8Array, expected: Uint8A
 
 /** @param ttl seconds; without it the key does not expire */
 export function create(key: KeyAddress, writes: Change['writes'], ttl?: number): Promise<void> {
-  const check = { command: ['EXISTS'], reply: 0, problem: 'this key exists already' };
+  const check = { command: ['EXISTS'], reply: 0, problem: 'this key already exists' };
   return apply(key, { checks: [check], writes: ttl ? [...writes, ['EXPIRE', ttl]] : writes });
 }
 
@@ -145,7 +145,7 @@ export function expire(key: KeyAddress, type: KeyType, ttl: number | undefined):
 export function rename(key: KeyAddress, type: KeyType, name: string): Promise<void> {
   const target = bytesOfName(name);
   // As the last check it is also the write, because its reply says whether the name was free.
-  const renamed = { command: ['RENAMENX', target], reply: 1, problem: 'a key with this name exists already' };
+  const renamed = { command: ['RENAMENX', target], reply: 1, problem: 'a key with this name already exists' };
   return apply(key, { checks: [hasType(type), renamed], writes: [] }, [target]);
 }
 

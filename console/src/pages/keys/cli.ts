@@ -62,9 +62,9 @@ export function dangerOf(words: Uint8Array[], database: number): string | undefi
   const [name, first = ''] = words.slice(0, 2).map((word) => asText(word).toUpperCase());
   if (name === 'FLUSHALL') return 'deletes all keys of all databases';
   if (name === 'FLUSHDB') return `deletes all keys of database ${database}`;
-  if (name === 'SWAPDB') return 'exchanges two databases for all clients';
+  if (name === 'SWAPDB') return 'swaps two databases for all clients';
   if (name === 'SCRIPT' && first === 'FLUSH') return 'removes all cached scripts';
   if (name === 'FUNCTION' && /^(FLUSH|DELETE|RESTORE)$/.test(first)) return 'can remove function libraries';
   const flushes = name === 'EVAL' && words.some((word) => /flushall|flushdb|swapdb/i.test(asText(word)));
-  return flushes ? 'can delete or exchange whole databases' : undefined;
+  return flushes ? 'can delete or swap whole databases' : undefined;
 }

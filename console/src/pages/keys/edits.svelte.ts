@@ -13,7 +13,7 @@ export class ElementDraft {
   field = $state('');
   value: Draft;
   score: string;
-  /** Of a hash field, in seconds. */
+  /** The TTL of a hash field, in seconds. */
   ttl: number | undefined;
   end = $state('RPUSH');
   readonly #initialTtl: number | undefined;
@@ -40,7 +40,7 @@ function setField(field: Uint8Array, value: Uint8Array, ttl?: number): Command {
 }
 
 function isAbsent(type: 'set' | 'zset', member: Uint8Array): Check {
-  const problem = 'this member exists already';
+  const problem = 'this member already exists';
   return type === 'set'
     ? { command: ['SISMEMBER', member], reply: 0, problem }
     : { command: ['ZSCORE', member], reply: null, problem };
@@ -54,7 +54,7 @@ export function addition(type: KeyType, draft: ElementDraft): Change {
       return { checks: [], writes: [['SET', value]] };
     case 'hash':
       return {
-        checks: [{ command: ['HEXISTS', field], reply: 0, problem: 'this field exists already' }],
+        checks: [{ command: ['HEXISTS', field], reply: 0, problem: 'this field already exists' }],
         writes: [setField(field, value, draft.ttl)],
       };
     case 'list':

@@ -11,7 +11,7 @@ export interface Element {
   /** The value of a hash field, the element of a list, or the member of a set. */
   value: Uint8Array;
   field?: Uint8Array;
-  /** As the server prints it. */
+  /** The score as the server formats it. */
   score?: string;
   index?: number;
   expireAtMs?: number;

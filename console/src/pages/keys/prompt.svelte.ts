@@ -71,7 +71,7 @@ class PromptSession {
     this.exchanges = [...this.exchanges, { prompt, line, output, failed }].slice(-KEPT_MAX);
   }
 
-  /** A request has no connection, so the state of one is kept here. */
+  /** HTTP is stateless, so the Redis connection state is emulated here. */
   async #execute(database: number, name: string | undefined, command: Uint8Array[]): Promise<Reply> {
     const queued = this.#queued;
     if (name === 'HELP') return HELP;
@@ -110,7 +110,7 @@ class PromptSession {
 
 let current: PromptSession | undefined;
 
-/** It persists across page navigation. */
+/** The prompt's state persists across page navigation. */
 export function promptSession(): PromptSession {
   const user = session.identity?.username;
   if (!current || current.user !== user) current = new PromptSession(user);

@@ -10,7 +10,7 @@ export type Command = Argument[];
 
 export interface KeyAddress {
   database: number;
-  /** With the escapes of `$lib/names`. */
+  /** The key name, with the escapes of `$lib/names`. */
   name: string;
 }
 
@@ -35,7 +35,7 @@ interface Encoded {
   result: string | { value_base64: string };
 }
 
-/** A field with more makes the browser slow. A check compares the length of a reply, and this much of it. */
+/** Larger values slow the editor down. A check compares the length of a reply, and this much of it. */
 export const EDITED_BYTES_MAX = 256 * 1024;
 
 /** Each step is an expected reply (empty for a write), a number of arguments, and the arguments. */
@@ -97,7 +97,7 @@ export async function execute(database: number, command: Command): Promise<Reply
   return replyOf(await post('redis.call', payloadOf(database, command)));
 }
 
-/** As EXEC. A command that fails has its error as its reply. */
+/** Runs a transaction, like EXEC. A command that fails has its error as its reply. */
 export async function executeAll(steps: { database: number; command: Command }[]): Promise<Reply[]> {
   type Results = { results: (Encoded | { code: string; error: string })[] };
   await checkDatabases(steps.map((step) => step.database));

@@ -58,7 +58,7 @@
     return {
       name: `Variable ${index}`,
       value: numbers && distinct > TOP_SHOWN ? `${spread.join(', ')} ${numbers.unit}` : frequent.join(', '),
-      note: `${exact ? '' : 'about '}${plural(distinct, 'different value')}`,
+      note: `${exact ? '' : 'about '}${plural(distinct, 'distinct value')}`,
     };
   }
 

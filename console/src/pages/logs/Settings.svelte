@@ -53,12 +53,12 @@
   run={save}
 >
   <Field name="name" label="Name" required bind:value={form.name} />
-  {#if !project}<Field name="id" label="Id" hint="Empty: made from the name." bind:value={form.id} />{/if}
+  {#if !project}<Field name="id" label="Id" hint="Empty: derived from the name." bind:value={form.id} />{/if}
   <Field name="description" label="Description" bind:value={form.description} />
   <Field
     name="time_zone"
     label="Time zone"
-    hint="Of times in the logs that have none, such as Europe/Berlin or +02:00."
+    hint="For timestamps without a zone, such as Europe/Berlin or +02:00."
     required
     bind:value={form.zone}
   />

@@ -62,6 +62,6 @@ export class Upload {
 
 function refusalOf({ status, response }: XMLHttpRequest): SynapError {
   const problem: { code?: string; detail?: string } | null = response;
-  const text = problem?.detail ?? `The answer has the status ${status}. ${KEPT}`;
+  const text = problem?.detail ?? `The server returned HTTP ${status}. ${KEPT}`;
   return new SynapError(problem?.code ?? 'HTTP_ERROR', text, { status });
 }

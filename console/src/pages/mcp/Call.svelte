@@ -69,7 +69,7 @@
         label={required.includes(name) ? `${name} (required)` : name}
         type={type === 'object' || type === 'array' || LONG.includes(name) ? 'lines' : 'text'}
         options={optionsOf(argument)}
-        placeholder={{ object: '{"name": "value"}', array: 'one in each line', integer: 'a number' }[type]}
+        placeholder={{ object: '{"name": "value"}', array: 'one per line', integer: 'a number' }[type]}
         hint={description}
         bind:value={() => typed[name] ?? '', (text) => set(name, text)}
       />
@@ -89,7 +89,7 @@
       <div>
         <h3>{count(tokens)} of {count(budget)} tokens, tier {meta['io.synap/tier']}</h3>
         <progress aria-label="Tokens of the budget" max={budget} value={tokens}></progress>
-        <small class="muted">An estimate that is meant to be too high. The assistant reads the view Text.</small>
+        <small class="muted">This is a conservative estimate. The assistant reads the view Text.</small>
       </div>
       <Payload label="Answer" value={text} />
       <div class="row">

@@ -47,13 +47,13 @@ export function alertsOf(metrics: Scrape, nowMillis: number): Alert[] {
   if (host < 0.1) alerts.push(critical('HostMemoryLow', `The machine has ${percent(host)} of its memory left.`));
   const files = metrics.sum('process_open_fds') / metrics.sum('process_max_fds');
   if (files > 0.9)
-    alerts.push(critical('FilesRunOut', `${percent(files)} of the allowed files and connections are open.`));
+    alerts.push(critical('FilesRunOut', `${percent(files)} of the file descriptor limit is in use.`));
 
   each('log_disk_full', above(0), () => critical('DiskFull', 'Writes are refused, because the disk is full.'));
   each('log_disk_wait_seconds', above(30), (wait) =>
     critical('DiskStalled', `The disk has not answered for ${duration(1000 * wait)}.`),
   );
-  each('snapshots_failing', above(0), () => warning('SnapshotsFail', 'Snapshots fail, so the log grows.'));
+  each('snapshots_failing', above(0), () => warning('SnapshotsFail', 'Snapshots are failing, so the WAL is growing.'));
   each(
     'tls_certificate_expiration_timestamp_seconds',
     (end) => end - nowMillis / 1000 < 14 * 86_400,
@@ -68,7 +68,7 @@ export function alertsOf(metrics: Scrape, nowMillis: number): Alert[] {
     critical('MemberDown', `The member ${member} does not answer.`, cluster),
   );
   each('cluster_differences_total', above(0), (_, { member }) =>
-    critical('MemberDiffers', `The data of the member ${member} has differed from that of the leader.`, cluster),
+    critical('MemberDiffers', `The data of the member ${member} has diverged from the leader's.`, cluster),
   );
   each('replication_lag_seconds', above(30), (lag, { replica_id }) =>
     warning('ReplicaBehind', `The replica ${replica_id} is ${duration(1000 * lag)} behind.`, cluster),

@@ -105,7 +105,7 @@
         label="Capture baselines"
         run={() => send('POST', { body: {} }, 'The baselines are captured.', '/capture')}
       >
-        <p>Make the present mean durations the baselines? Operations with too few calls keep theirs.</p>
+        <p>Make the current mean durations the baselines? Operations with too few calls keep theirs.</p>
       </Action>
       <a href={link('config', { filter: 'performance.' })}>Thresholds</a>
     {/if}

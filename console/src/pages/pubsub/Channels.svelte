@@ -39,6 +39,6 @@
   key={({ name }) => name}
   lines={12}
   empty={filter
-    ? 'No channel has such a name.'
+    ? 'No channel matches this name.'
     : 'A channel exists while it has subscribers. Start the monitor, then publish a message.'}
 />

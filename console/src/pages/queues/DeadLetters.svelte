@@ -24,7 +24,7 @@
       rate_per_second: perSecond,
     });
     await onchange();
-    return started.active ? 'The redrive has started.' : `${plural(started.redriven_at_once, 'dead letter')} redriven.`;
+    return started.active ? 'The redrive has started.' : `Redrove ${plural(started.redriven_at_once, 'dead letter')}.`;
   }
 
   async function stop() {
@@ -41,12 +41,12 @@
 
 {#if halted}
   <p class="banner bad">
-    The last redrive has stopped by itself: {count(died_again)} of its {plural(redriven, 'message')} became dead letters again.
+    The last redrive stopped automatically: {count(died_again)} of its {plural(redriven, 'message')} failed again.
     Fix the cause before the next one.
   </p>
 {:else if active}
   <div class="banner row">
-    A redrive is running: {count(redriven)} redriven, {count(died_again)} dead again.
+    A redrive is running: {count(redriven)} redriven, {count(died_again)} dead-lettered again.
     <Action label="Stop the redrive" run={stop} />
   </div>
 {/if}
@@ -81,7 +81,7 @@
     </Action>
     {#if !filtered}
       <Action danger label="Delete all" run={purge}>
-        <p>This deletes {plural(stats.dead_letters, 'dead letter')} from {queue} for good.</p>
+        <p>This deletes {plural(stats.dead_letters, 'dead letter')} from {queue} permanently.</p>
       </Action>
     {/if}
   {/if}

@@ -61,7 +61,7 @@
       <div class="row">
         <Action primary label="Redrive" title="Redrive message {id}" run={redrive} />
         <Action danger label="Delete" title="Delete message {id}" run={remove}>
-          <p>This deletes the dead letter from {queue} for good.</p>
+          <p>This deletes the dead letter from {queue} permanently.</p>
         </Action>
         <span class="muted">A redrive puts the message back into the queue.</span>
       </div>
@@ -78,6 +78,6 @@
       />
     {/if}
   {:else if poll.value === null}
-    <p>The message is not in the queue. It can have been acknowledged or deleted.</p>
+    <p>The message is not in the queue. It may have been acknowledged or deleted.</p>
   {/if}
 </Detail>

@@ -75,5 +75,5 @@
   {rows}
   {columns}
   key={({ name }) => name}
-  empty={filter ? 'No queue has such a name.' : 'There is no queue yet. Create one, then publish a message to it.'}
+  empty={filter ? 'No queue matches this name.' : 'There is no queue yet. Create one, then publish a message to it.'}
 />

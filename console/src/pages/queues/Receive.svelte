@@ -110,7 +110,7 @@
       </Action>
       <Action label="Return unprocessed" run={() => settle(delivery, 'nack', { release: true })} />
     </div>
-    <p class="muted">Acknowledge removes the message, nack lets it be tried again, reject makes it a dead letter.</p>
+    <p class="muted">Acknowledge removes the message, nack requeues it, reject makes it a dead letter.</p>
   </section>
 {:else}
   <div class="row">

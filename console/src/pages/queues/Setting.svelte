@@ -16,13 +16,13 @@
       lease_ms: millis('Lease', 'The time that a consumer has for a message.', 1),
       max_deliveries: {
         label: 'Max deliveries',
-        hint: 'After so many failed deliveries a message becomes a dead letter.',
+        hint: 'After this many failed deliveries a message becomes a dead letter.',
         min: 1,
         max: 65_535,
       },
       backoff_min_ms: millis('First backoff', 'The delay after a failed delivery. It doubles each time.'),
       backoff_max_ms: millis('Longest backoff', 'The backoff grows up to this.'),
-      prefetch: { label: 'Prefetch', hint: 'The most messages in flight of a consumer; 0: no limit.', max: INT_MAX },
+      prefetch: { label: 'Prefetch', hint: 'The maximum in-flight messages per consumer; 0: no limit.', max: INT_MAX },
       default_priority: { label: 'Default priority', hint: '9 is delivered first, 0 last.', max: 9 },
       fairness_every: {
         label: 'Fairness',

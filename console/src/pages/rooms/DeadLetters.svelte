@@ -58,7 +58,7 @@
   <Action
     label="Redrive"
     title="Redrive {offset}"
-    run={() => change('redrive', { offsets: [offset] }, () => `The group delivers ${offset} again.`)}
+    run={() => change('redrive', { offsets: [offset] }, () => `Redrove the event at offset ${offset}.`)}
   />
 {/snippet}
 {#snippet filter()}
@@ -69,10 +69,10 @@
 {#if progress.value?.active || progress.value?.halted}
   {@const { halted, redriven, died_again } = progress.value}
   <div class="banner row {halted ? 'bad' : 'muted'}">
-    {halted ? 'The redrive has stopped by itself, because its events fail again' : 'A redrive is running'}: {count(
+    {halted ? 'The redrive stopped automatically, because its events fail again' : 'A redrive is running'}: {count(
       redriven,
     )} redriven,
-    {count(died_again)} dead again.
+    {count(died_again)} dead-lettered again.
     {#if halted}<Action label="Resume" run={() => redrive({ resume: true })} />{/if}
     <Action label="Stop the redrive" run={() => change('redrive_stop', {}, () => 'The redrive is stopped.')} />
   </div>

@@ -26,5 +26,5 @@
   empty="No groups. The members of a group divide the events of a room or a topic. Create it on the page of either."
 />
 {#if groups.value?.cut}
-  <p class="muted">The server has more rooms or groups than this list asks about, so groups can be missing.</p>
+  <p class="muted">The server has more rooms or groups than this list asks about, so groups may be missing.</p>
 {/if}

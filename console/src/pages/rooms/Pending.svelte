@@ -31,6 +31,6 @@
   rows={pending.value?.rows}
   {columns}
   key={({ offset }) => offset}
-  empty="The group is done with all events that it has delivered."
+  empty="No events are pending."
 />
 <Cut list={pending.value} />

@@ -51,7 +51,7 @@
   {run}
 >
   {#if present}
-    <p>Lower limits remove the oldest events for good.</p>
+    <p>Lower limits remove the oldest events permanently.</p>
   {:else}
     <Field name={kind} label="Name" required bind:value={name} />
   {/if}

@@ -59,7 +59,7 @@
         value: count(dead_letters),
         note: settings.max_deliveries ? `after delivery ${settings.max_deliveries}` : '',
       },
-      { name: 'Acknowledged', value: count(counts.acked), note: `${count(counts.redelivered)} delivered again` },
+      { name: 'Acknowledged', value: count(counts.acked), note: `${count(counts.redelivered)} redelivered` },
     ]}
   />
   <Tabs tabs={TABS} current={tab} keep={{ name: room, group }} />

@@ -49,7 +49,7 @@ export function lineOf(stored: StoredEvent): Line {
   const payload = data === null && fields ? fieldsOf(stored).flat().join(' ') : payloadOf(stored);
   // A slice alone would keep the whole text in memory.
   const start =
-    typeof payload === 'string' ? [...payload.slice(0, START_CHARS_MAX)].join('') : `(${payload.length} bytes)`;
+    typeof payload === 'string' ? [...payload.slice(0, START_CHARS_MAX)].join('') : `(${payload.length} B)`;
   return { id, room, offset, timestamp, event, key, start };
 }
 

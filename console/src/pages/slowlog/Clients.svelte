@@ -69,7 +69,7 @@
 <div class="row">
   <Filter />
   <span class="muted">
-    {count(rows?.length)} of {count(all.value?.clients.length)} connections, with those of this console.
+    {count(rows?.length)} of {plural(all.value?.clients.length ?? 0, 'connection')}, including this console's.
   </span>
 </div>
 <Problem error={all.error} />

@@ -17,7 +17,7 @@
   const GAPS: Record<string, string> = {
     limit: 'there are too many',
     time: 'the search has reached its time limit',
-    index: 'the index does not have all',
+    index: 'the index is incomplete',
     other_group: 'another group of the cluster has some',
     depth: 'it is too deep',
   };

@@ -25,11 +25,11 @@
 </script>
 
 <Action {label} title="{label}: {username}" submit="Change" {run} {blame} onopen={() => (present = '')}>
-  <p>This ends the sign-ins of {username}. API keys stay valid.</p>
+  <p>This ends the sessions of {username}. API keys stay valid.</p>
   {#if own}
     <Field
       name="old_password"
-      label="Present password"
+      label="Current password"
       type="password"
       autocomplete="current-password"
       required

@@ -59,5 +59,5 @@
       />
     {/each}
   </fieldset>
-  <Grants label="Further permissions" bind:value={grants} />
+  <Grants label="Additional permissions" bind:value={grants} />
 </Action>

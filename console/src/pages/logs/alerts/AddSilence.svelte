@@ -34,7 +34,7 @@
     label="Labels"
     type="lines"
     placeholder="rule: errors"
-    hint="One in each line: rule, severity, or a label of a rule or a group. Empty: all alerts of the project."
+    hint="One per line: rule, severity, or a label of a rule or a group. Empty: all alerts of the project."
     bind:value={typed}
   />
   <Field name="duration_ms" label="Duration" required hint="Such as 30m, 2h or 1d." bind:value={span} />

@@ -43,7 +43,7 @@
   }
 
   const redrive = (message_ids?: string[]) =>
-    change('POST', `${all}/redrive`, 'The channel tries again with', { message_ids });
+    change('POST', `${all}/redrive`, 'Redrove', { message_ids });
 </script>
 
 {#snippet actions(letter: Letter)}
@@ -68,7 +68,7 @@
       <Action label="Redrive all" submit="Redrive" run={() => redrive()}>
         <p>The receiver gets all these notifications, also those of alerts that are resolved.</p>
       </Action>
-      <Action label="Delete all" submit="Delete" danger run={() => change('DELETE', all, 'The channel has dropped')}>
+      <Action label="Delete all" submit="Delete" danger run={() => change('DELETE', all, 'Deleted')}>
         <p>These notifications are never delivered.</p>
       </Action>
     </div>

@@ -83,7 +83,7 @@
   {key}
   {selected}
   lines={8}
-  empty={rules?.length === 0 ? 'Nothing watches this project yet. Add a channel, and then a rule.' : 'No alert fires.'}
+  empty={rules?.length === 0 ? 'Nothing watches this project yet. Add a channel, then a rule.' : 'No alerts are firing.'}
 />
 <Cut list={active.value} />
 {#if shown}

@@ -91,7 +91,7 @@
           bind:value={form.figure}
         />
         <Field name="operator" label="Fires if it is" options={OPERATORS} bind:value={form.operator} />
-        <Field name="threshold" label="Threshold" hint="Empty: that of the settings." bind:value={form.threshold} />
+        <Field name="threshold" label="Threshold" hint="Empty: the configured threshold." bind:value={form.threshold} />
         <Field name="filters" label="Filters" type="lines" placeholder="operation: kv.get" bind:value={form.filters} />
       {:else if form.type === 'requests'}
         <Field name="metric" label="Metric" options={METRICS} bind:value={form.metric} />
@@ -114,7 +114,7 @@
             name="threshold"
             label="Threshold"
             required
-            hint="More records in the window fire."
+            hint="Fires above this many records."
             bind:value={form.threshold}
           />
         {/if}
@@ -160,7 +160,7 @@
           options={choices('info', 'warning', 'critical')}
           bind:value={form.severity}
         />
-        <Field name="for_ms" label="Pending for" hint="The condition must hold for so long." bind:value={form.for} />
+        <Field name="for_ms" label="Pending for" hint="The condition must hold for this long." bind:value={form.for} />
         <Field
           name="cooldown_ms"
           label="Cooldown"

@@ -50,5 +50,5 @@
   rows={silences.value?.rows}
   {columns}
   key={({ id }) => id}
-  empty="No silences. One holds back notifications for a time, such as during a release."
+  empty="No silences. A silence mutes notifications for a time, such as during a release."
 />

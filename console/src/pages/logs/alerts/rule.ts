@@ -33,12 +33,12 @@ export function condition(rule: Rule): string {
   const limit = `${OPERATORS[rule.operator ?? '']} ${threshold}`;
   if (type === 'query') return `${rule.query} ${limit}`;
   if (type === 'performance') {
-    const figure = rule.metric === 'all' ? 'any figure' : rule.metric;
+    const figure = rule.metric === 'all' ? 'any metric' : rule.metric;
     const isOwn = !threshold && !figure?.startsWith('custom.');
     return `${figure} of the server ${isOwn ? 'above its threshold' : limit} ${labelsText(filters)}`.trim();
   }
   const what = {
-    rate: `more than ${threshold} records`,
+    rate: `more than ${threshold} ${threshold === 1 ? 'record' : 'records'}`,
     absence: 'no record',
     pattern: pattern_id ? 'a record' : 'an unseen pattern',
     requests: `${rule.metric} of requests ${limit}`,

@@ -95,7 +95,7 @@
 <Problem error={choices.error ?? comparison.error} />
 {#if comparison.value}
   {@const { records, classes, appeared, vanished, changed, partial } = comparison.value}
-  {#if partial}<p class="banner warn">This comparison is partial, so changes can be missing.</p>{/if}
+  {#if partial}<p class="banner warn">This comparison is partial, so changes may be missing.</p>{/if}
   <Facts
     tiles
     facts={Object.entries({ records, ...classes }).map(([name, each]) => ({ name, value: amounts(each) }))}

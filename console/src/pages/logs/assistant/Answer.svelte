@@ -16,7 +16,7 @@
 <div class="card stack" role="group" aria-label="Answer" aria-busy={turn.running}>
   {#if result?.notice}<p class="banner warn">{result.notice}</p>{/if}
   {#if turn.text}<p class="lines">{turn.text}</p>{/if}
-  {#if result?.truncated}<p class="warn">The limit of tokens or a filter of the provider has cut this answer.</p>{/if}
+  {#if result?.truncated}<p class="warn">The token limit or the provider's filter truncated this answer.</p>{/if}
   <Problem error={turn.error} />
   {#if !turn.error}
     <p class="muted" aria-live="polite">

@@ -36,7 +36,7 @@
 
   async function clear() {
     const { cleared } = await synap().http<{ cleared: number }>('POST', '/api/v1/cache/clear');
-    return `The cache had ${plural(cleared, 'answer')}.`;
+    return `Cleared ${plural(cleared, 'cached answer')}.`;
   }
 </script>
 

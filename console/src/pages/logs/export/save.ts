@@ -19,7 +19,7 @@ export async function save(route: string, query: Query, signal: AbortSignal) {
   });
   const { ok, status, headers } = response;
   if (!ok) {
-    const { code = 'HTTP_ERROR', detail = `The answer has the status ${status}.` }: Record<string, string> = headers
+    const { code = 'HTTP_ERROR', detail = `The server returned HTTP ${status}.` }: Record<string, string> = headers
       .get('Content-Type')
       ?.includes('json')
       ? await response.json()
@@ -28,7 +28,7 @@ export async function save(route: string, query: Query, signal: AbortSignal) {
   }
   const file = await response.blob().catch((cause: unknown) => {
     const reasons = 'the connection was lost, records have expired meanwhile, or the browser has no room';
-    throw new Error(`The export broke off, so no file is saved: ${reasons}.`, { cause });
+    throw new Error(`The export failed, so no file was saved: ${reasons}.`, { cause });
   });
   const [, plain = 'export', encoded] =
     /filename="(.*?)"(?:; filename\*=UTF-8''(.*))?/.exec(headers.get('Content-Disposition') ?? '') ?? [];

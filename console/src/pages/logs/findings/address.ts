@@ -14,7 +14,7 @@ export const SENSITIVITY = {
   label: 'Sensitivity',
   options: { low: 'Low: clear cases', '': 'Medium', high: 'High: also weak ones' },
 };
-export const FURTHER_PROJECTS = { name: 'projects', label: 'Further projects', placeholder: 'ids, with commas' };
+export const FURTHER_PROJECTS = { name: 'projects', label: 'Further projects', placeholder: 'comma-separated ids' };
 
 /** A link to the search for these lines. */
 export function linesLink(project: string, { pattern, source, ...rest }: Lines): string {

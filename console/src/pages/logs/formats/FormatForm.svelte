@@ -11,7 +11,7 @@
   interface Props {
     project: string;
     edited: Format | undefined;
-    /** Of the stored formats. */
+    /** The names of the stored formats. */
     names: string[];
     sample: string;
     onsaved: () => Promise<void>;

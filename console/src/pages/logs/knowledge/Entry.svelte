@@ -67,7 +67,7 @@
     <h2><bdi>{shown.title}</bdi></h2>
     {#if shown !== latest}
       <Action label="Restore this version" submit="Restore" run={() => restore(shown)}>
-        <p>Its content becomes a further version. The visibility stays {latest.visibility}.</p>
+        <p>Its content becomes a new version. The visibility stays {latest.visibility}.</p>
       </Action>
     {:else if latest.deleted_ms}
       <Action label="Restore" run={() => restore(latest)} />

@@ -59,8 +59,8 @@
       {@render field('solution', 'What to do.', 4)}
       {@render field('template', 'The message, with <*> for its variables.', 2)}
       {@render field('example', 'A real message.', 2)}
-      {@render field('tags', 'Divided by blanks.')}
-      {@render field('links', 'http or https, divided by blanks.')}
+      {@render field('tags', 'Separated by spaces.')}
+      {@render field('links', 'http or https, separated by spaces.')}
       {@render field('pattern_ids', 'These patterns always suggest the entry.')}
       <Field
         name="visibility"
@@ -73,7 +73,7 @@
     </div>
     {#if present}
       {@const theirs = textsOf(present)}
-      <section class="card stack" aria-label="The present version">
+      <section class="card stack" aria-label="The current version">
         <p class="warn">
           {present.updated_by || 'Another user'} has saved version {present.version} at {second(present.updated_ms)}.
           <em>Save anyway</em> replaces only the fields that you have changed.

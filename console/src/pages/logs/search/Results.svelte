@@ -65,7 +65,7 @@
   {#if state !== 'ready' || behind_batches > 0}
     <p class="banner warn">
       The index is {state === 'ready' ? `${duration(behind_ms)} behind` : state}{reason ? ` (${reason})` : ''}, so
-      records can be missing. Search again later.
+      records may be missing. Search again later.
     </p>
   {/if}
 {/if}

@@ -30,7 +30,7 @@
 
 <Action label="Share" title="Share the report" submit="Create a link" run={create}>
   <p>Everyone with the link can read the report without a login. The report quotes examples of lines.</p>
-  <Field name="name" label="Name" hint="Such as for whom it is. Viewers do not see it." bind:value={name} />
+  <Field name="name" label="Name" hint="For example, the recipient. Viewers do not see it." bind:value={name} />
   <Field
     name="expires_in_ms"
     label="Expires after"

@@ -135,7 +135,7 @@ final class UsageTest {
     void exitCodesAreDocumented() {
         assertThat(run("exit-codes")).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .contains("  4  No server was reached")
+                .contains("  4  Server unreachable")
                 .contains("130  Interrupted");
     }
 

@@ -1,5 +1,6 @@
 package io.synap.replication;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalEndState;
@@ -30,8 +31,8 @@ public record RecoveryReport(
         }
         String base = snapshot.map(info -> "snapshot %d and ".formatted(info.number()))
                 .orElse("");
-        return "recovered from %s%d logged operations in %d ms; %s"
-                .formatted(base, replayed, durationMillis, describeEnding());
+        return "recovered from %s%s in %d ms; %s"
+                .formatted(base, Plural.of(replayed, "logged operation"), durationMillis, describeEnding());
     }
 
     private String describeEnding() {

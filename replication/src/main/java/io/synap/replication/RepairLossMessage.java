@@ -1,5 +1,6 @@
 package io.synap.replication;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalCorruption;
 import java.time.Instant;
@@ -12,9 +13,8 @@ final class RepairLossMessage {
         long lost = kept.countUntil(corruption.farthest());
         String bytes = "%d bytes of log follow this position".formatted(corruption.bytesBehind());
         return corruption.readable()
-                ? "A repair would lose %d operations or more, of %s to %s; %s."
-                        .formatted(
-                                lost,
+                ? "A repair would lose %s or more, from %s to %s; %s."
+                        .formatted(Plural.of(lost, "operation"),
                                 Instant.ofEpochMilli(corruption.timeFrom()),
                                 Instant.ofEpochMilli(corruption.timeTo()),
                                 bytes)

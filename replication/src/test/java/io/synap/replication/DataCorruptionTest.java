@@ -309,6 +309,6 @@ final class DataCorruptionTest {
         assertThat(report.describe())
                 .contains("checksum of the record does not match")
                 .contains("already durable")
-                .containsPattern("would lose [1-9]\\d* known operations \\( shard 0: ");
+                .containsPattern("would lose [1-9]\\d* known operations? \\( shard 0: ");
     }
 }

@@ -81,7 +81,7 @@ public final class CollectionCliCommands {
                 if (command != null && previous != null && previous.steps().equals(mapping.steps())) {
                     command.alias(verb);
                 } else {
-                    command = group.command(verb, "As " + mapping.redisName() + " of Redis.");
+                    command = group.command(verb, "Run the Redis command " + mapping.redisName() + ".");
                     configureCommand(command, mapping);
                 }
                 previous = mapping;
@@ -131,10 +131,10 @@ public final class CollectionCliCommands {
                 name.equals("script")
                         ? CliParameter.content(synopsis, name, "Script source, - for standard input, or @FILE.")
                         : CliParameter.text(synopsis, name, defaultHelp);
-            case KEYS, VALUES, OCTETS -> CliParameter.texts(synopsis, name, "One or more.");
+            case KEYS, VALUES, OCTETS -> CliParameter.texts(synopsis, name, "One or more values.");
             case INTEGER, COUNT -> CliParameter.signed(synopsis, name, defaultHelp);
             case NUMBER -> CliParameter.decimal(synopsis, name, defaultHelp);
-            case FLAG -> CliParameter.flag(synopsis, name, "The option " + name.toUpperCase(Locale.ROOT) + ".");
+            case FLAG -> CliParameter.flag(synopsis, name, "Set the option " + name.toUpperCase(Locale.ROOT) + ".");
             case WORD ->
                 CliParameter.choice(
                         synopsis,

@@ -1,5 +1,6 @@
 package io.synap.cli.command;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
@@ -69,9 +70,9 @@ public interface CliResultPrinter {
         return done(_ -> text);
     }
 
-    /** Prints a number and what it counts, such as {@code 3 messages removed}. */
-    static CliResultPrinter count(String field, String text) {
-        return done(result -> result.get(field).integer() + " " + text);
+    /** Prints a count as a sentence, such as {@code Removed 3 messages}. */
+    static CliResultPrinter count(String field, String verb, String noun) {
+        return done(result -> verb + " " + Plural.of(result.get(field).integer(), noun));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.synap.cli.command;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
@@ -91,7 +92,7 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
                     .value("redriven", redrivenImmediately)
                     .flag("halted", false)
                     .build();
-            return CliResultPrinter.count("redriven", "redriven").print(run, done);
+            return CliResultPrinter.count("redriven", "Redrove", "message").print(run, done);
         }
         long total = hasFilter(run)
                 ? 0
@@ -111,7 +112,7 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
                 progress.advance(redriven(state) - progress.done());
             }
         }
-        output.done(state, redriven(state) + " given another try");
+        output.done(state, "Redrove " + Plural.of(redriven(state), "message"));
         if (!state.get("halted").flag()) {
             return ExitCodes.OK;
         }

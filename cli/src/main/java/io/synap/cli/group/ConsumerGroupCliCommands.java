@@ -4,6 +4,7 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.result;
 import static io.synap.cli.command.CliResultPrinter.rows;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
@@ -74,7 +75,7 @@ public final class ConsumerGroupCliCommands {
                 .calls(
                         "group.create",
                         done(created -> "created for "
-                                + created.get("partition_count").integer() + " partitions, "
+                                + Plural.of(created.get("partition_count").integer(), "partition") + ", "
                                 + created.get("strategy").text()));
         group.command("list", "List the names of all exclusive groups.")
                 .runs(run ->

@@ -6,6 +6,7 @@ import static io.synap.cli.command.CliResultPrinter.field;
 import static io.synap.cli.command.CliResultPrinter.number;
 import static io.synap.cli.command.CliResultPrinter.result;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommand;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
@@ -103,7 +104,7 @@ public final class KvCliCommands {
         kv.command("mset", "Set several keys in one atomic operation.", KEY_VALUES, NONE_EXISTS)
                 .runs(KvCliCommands::mset);
         kv.command("del", "Delete keys. Exit code 1 if none of them existed.", KEYS)
-                .calls("kv.mdel", count("deleted", "deleted").okIf(result -> isPositive(result, "deleted")));
+                .calls("kv.mdel", count("deleted", "Deleted", "key").okIf(result -> isPositive(result, "deleted")));
         kv.command("exists", "Check whether keys exist. Exit code 1 if one of them does not.", KEYS)
                 .runs(KvCliCommands::printExists);
     }
@@ -278,7 +279,7 @@ public final class KvCliCommands {
         Value result = run.call(
                 run.has(NONE_EXISTS) ? "kv.msetnx" : "kv.mset", new CliRequestBuilder().objects("pairs", pairs));
         boolean written = result.get("success").flag();
-        run.output().done(result, written ? "OK, " + pairs.size() + " keys" : "not written");
+        run.output().done(result, written ? "OK, " + Plural.of(pairs.size(), "key") : "not written");
         return written ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
@@ -316,6 +317,6 @@ public final class KvCliCommands {
             run.output().note("nothing was deleted");
             return ExitCodes.NEGATIVE;
         }
-        return count("flushed", "keys deleted").print(run, run.call("kv.flushall"));
+        return count("flushed", "Deleted", "key").print(run, run.call("kv.flushall"));
     }
 }

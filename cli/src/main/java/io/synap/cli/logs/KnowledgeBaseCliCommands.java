@@ -2,6 +2,7 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
 
+import io.synap.protocol.text.Plural;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -197,7 +198,7 @@ final class KnowledgeBaseCliCommands {
         int next = 0;
         do {
             if (next > 0) {
-                run.output().note(next + " entries are imported");
+                run.output().note(Plural.of(next, "entry is", "entries are") + " imported");
             }
             List<String> batch = new ArrayList<>();
             for (int chars = 0; next < entries.size() && batch.size() < BATCH_ENTRIES && chars < BATCH_CHARS; next++) {

@@ -1,5 +1,6 @@
 package io.synap.cli.logs;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
@@ -90,7 +91,7 @@ final class LogIngestCliCommands {
         run.output()
                 .done(
                         stored,
-                        stored.get("status").text() + ", " + stored.get("lines").integer() + " lines, id "
+                        stored.get("status").text() + ", " + Plural.of(stored.get("lines").integer(), "line") + ", id "
                                 + stored.get("id").text());
         if (!stored.get("warnings").isNull()) {
             stored.get("warnings").elements().forEach(each -> run.output().note(each.text()));

@@ -5,6 +5,7 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.field;
 import static io.synap.cli.command.CliResultPrinter.result;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
@@ -184,7 +185,7 @@ public final class QueueCliCommands {
                                 "all",
                                 "dead")
                         .withDefault("ready"))
-                .calls("queue.purge", count("purged", "messages removed"))
+                .calls("queue.purge", count("purged", "Removed", "message"))
                 .confirm("Remove messages of queue '%s'?");
         queue.command("pause", "Stop deliveries until the queue is resumed.", QUEUE)
                 .calls("queue.pause", done("paused"));
@@ -193,7 +194,7 @@ public final class QueueCliCommands {
                 .with(CliParameter.flag("--force", "force", "Delete the queue even if the server uses it internally."))
                 .calls(
                         "queue.delete",
-                        done(result -> "deleted, with " + result.get("messages").integer() + " messages"))
+                        done(result -> "deleted, with " + Plural.of(result.get("messages").integer(), "message")))
                 .confirm("Delete queue '%s' with its messages?");
     }
 
@@ -226,7 +227,7 @@ public final class QueueCliCommands {
                 .with(CliParameter.texts("ID...", "ids", ""))
                 .calls("queue.remove", CliResultPrinter.batch("removed"));
         dead.command("purge", "Remove all dead letters.", QUEUE)
-                .runs(run -> count("purged", "dead letters removed")
+                .runs(run -> count("purged", "Removed", "dead letter")
                         .print(run, run.call("queue.purge", run.request().text("scope", "dead"))))
                 .confirm("Remove all dead letters of queue '%s'?");
         return dead;

@@ -1,5 +1,6 @@
 package io.synap.cli.redis;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliCredentials;
 import io.synap.cli.command.CliInvocation;
@@ -137,7 +138,7 @@ public final class RedisImportCommand {
             Optional<RedisImportCheckpoint> saved, String identity, RedisImportTarget target, CliOutput output) {
         RedisImportCheckpoint state = saved.orElseGet(RedisImportCheckpoint::new);
         if (state.identity.equals(identity) && target.has(new ImportedKey(state.lastDatabase, state.lastKey, 0))) {
-            output.note("continuing after " + state.read + " keys");
+            output.note("continuing after " + Plural.of(state.read, "key"));
             return state;
         }
         if (saved.isPresent()) {

@@ -138,7 +138,7 @@ public final class RoomCliCommands {
                                 "--before MOMENT",
                                 "before_ms",
                                 "Remove events older than a time such as 2026-01-31T12:00:00Z."))
-                .calls("stream.xtrim", count("removed", "events removed"));
+                .calls("stream.xtrim", count("removed", "Removed", "event"));
         stream.command("remove", "Remove one event.", ROOM, OFFSET).calls("stream.xdel", done("removed"));
         stream.command("delete", "Delete a room with its events and groups.", ROOM)
                 .with(CliParameter.flag("--force", "force", "Delete the room even if the server uses it internally."))

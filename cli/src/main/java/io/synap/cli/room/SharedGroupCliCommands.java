@@ -162,6 +162,6 @@ final class SharedGroupCliCommands {
         if (run.has(OFFSETS) && DeadLetterCliActions.hasFilter(run)) {
             throw run.usageError("use either arguments or options to select dead letters");
         }
-        return count("purged", "dead letters removed").print(run, run.call("stream.purge"));
+        return count("purged", "Removed", "dead letter").print(run, run.call("stream.purge"));
     }
 }

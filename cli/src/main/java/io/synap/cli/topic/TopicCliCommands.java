@@ -4,6 +4,7 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.result;
 import static io.synap.cli.command.CliResultPrinter.rows;
 
+import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
@@ -45,7 +46,7 @@ public final class TopicCliCommands {
                 .calls(
                         "topic.create",
                         done(created ->
-                                "created with " + created.get("num_partitions").integer() + " partitions"));
+                                "created with " + Plural.of(created.get("num_partitions").integer(), "partition")));
         addEvents(topic);
         topic.command("list", "List the names of all topics.")
                 .runs(run ->

@@ -1,5 +1,6 @@
 package io.synap.replication.backup;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.history.ShardSequenceVector;
 import java.nio.file.Path;
@@ -35,11 +36,10 @@ public record BackupReport(
     /** A description in one line. It says "verified" only if nothing is missing. */
     public String describe() {
         String result = !isComplete ? "INCOMPLETE" : scope.isEmpty() ? "verified" : "intact";
-        return "%s: %d operations in %d files, %d bytes, %s"
+        return "%s: %s in %s, %d bytes, %s"
                 .formatted(
                         target.toAbsolutePath().normalize(),
-                        sequences().total(),
-                        files,
+                        Plural.of(sequences().total(), "operation"), Plural.of(files, "file"),
                         bytes,
                         scope.isEmpty() ? result : result + "; " + scope);
     }

@@ -1,5 +1,6 @@
 package io.synap.replication.doctor;
 
+import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
@@ -51,7 +52,7 @@ final class HistoryChecker {
         }
         if (validCount > 0) {
             findings.add(new IntegrityFinding(
-                    Severity.NOTE, "%d files in %s are valid: %d bytes".formatted(validCount, folder.path(), bytes)));
+                    Severity.NOTE, "%s in %s %s valid: %d bytes".formatted(Plural.of(validCount, "file"), folder.path(), validCount == 1 ? "is" : "are", bytes)));
         }
         return findings;
     }

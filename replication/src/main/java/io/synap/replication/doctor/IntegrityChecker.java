@@ -113,8 +113,8 @@ final class IntegrityChecker {
             validSnapshots.add(info);
             add(
                     Severity.NOTE,
-                    "%s is valid: %d operations, taken %s"
-                            .formatted(path, info.sequences().total(), Instant.ofEpochMilli(info.takenMillis())));
+                    "%s is valid: %s, taken %s"
+                            .formatted(path, Plural.of(info.sequences().total(), "operation"), Instant.ofEpochMilli(info.takenMillis())));
         } catch (CorruptDataException e) {
             add(Severity.DAMAGE, e.describe());
         }

@@ -1,5 +1,6 @@
 package io.synap.replication.doctor;
 
+import io.synap.protocol.text.Plural;
 import io.synap.protocol.HashSlots;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.history.ShardSequenceVector;
@@ -80,8 +81,8 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                         ? "no log"
                         : "the log up to segment %d, byte %d"
                                 .formatted(plan.end().segment(), plan.end().offset()));
-        text.append(": %d operations. It would lose %d known operations%s.\n"
-                .formatted(plan.keptSequences().total(), plan.lost(), perShard(plan.keptSequences(), plan.highestSequences())));
+        text.append(": %s. It would lose %s%s.\n"
+                .formatted(Plural.of(plan.keptSequences().total(), "operation"), Plural.of(plan.lost(), "known operation"), perShard(plan.keptSequences(), plan.highestSequences())));
         if (!plan.isLogContiguous()) {
             text.append("An operation on several shards may be incomplete.\n");
         }

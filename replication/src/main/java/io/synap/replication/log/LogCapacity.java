@@ -6,7 +6,7 @@ package io.synap.replication.log;
  */
 public enum LogCapacity {
     /** There is space for all operations. */
-    ENOUGH("there is room for the log again"),
+    ENOUGH("disk space for the log is available again"),
     /** The rest is reserved for operations that free memory and disk space: deletes, acknowledgements, expiry. */
     REMOVALS_ONLY("no space is left on the disk; the rest of the log is reserved for deletes"),
     /** Nothing can be appended. */

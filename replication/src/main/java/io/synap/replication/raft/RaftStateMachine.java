@@ -463,7 +463,7 @@ final class RaftStateMachine extends BaseStateMachine {
         } else if (isLeader) {
             roleListener.onStepDown();
         } else {
-            roleListener.onLeaderChanged(leader == null ? null : ClusterMember.name(leader));
+            roleListener.onLeaderChanged(leader == null ? null : ClusterMember.name(leader), division().getInfo().getCurrentTerm());
         }
     }
 

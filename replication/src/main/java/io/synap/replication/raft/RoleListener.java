@@ -9,8 +9,8 @@ public interface RoleListener {
     /** Called when this member is the leader and has applied all committed entries. */
     void onLeaderReady(long term);
 
-    /** Called when another member has become the leader. The argument is null if no leader is known. */
-    void onLeaderChanged(@Nullable String leader);
+    /** Called when another member has become the leader. {@code leader} is null if no leader is known. */
+    void onLeaderChanged(@Nullable String leader, long term);
 
     /** Called when this member has stepped down. */
     void onStepDown();

@@ -1,5 +1,6 @@
 package io.synap.replication.replica;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
@@ -91,8 +92,7 @@ final class ReplicaAdmission {
                     ? new Accepted(null)
                     : new Refused(
                             true,
-                            "the replica has " + hello.sequences().total()
-                                    + " operations of its own, which have nothing in common with the primary's data;"
+                            "the replica has " + Plural.of(hello.sequences().total(), "operation") + " of its own, with nothing in common with the primary's data;"
                                     + " start it with an empty folder, or " + REPLACE_HINT);
         }
         if (common.equals(hello.sequences())) {

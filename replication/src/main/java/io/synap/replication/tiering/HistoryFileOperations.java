@@ -2,6 +2,7 @@ package io.synap.replication.tiering;
 
 import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 
+import io.synap.protocol.text.Plural;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
@@ -50,9 +51,7 @@ final class HistoryFileOperations {
             table.markStored(state, write(state, blocks), blocks.unreadableBlocks > 0);
             if (blocks.unreadableBlocks > 0) {
                 LOG.error(
-                        "{} lacks {} blocks, which were damaged in {}",
-                        folder.path(state.id),
-                        blocks.unreadableBlocks,
+                        "{} lacks {} because of corruption in {}", folder.path(state.id), Plural.of(blocks.unreadableBlocks, "block"),
                         folder.path(source.id));
                 onUnavailable.run();
             }

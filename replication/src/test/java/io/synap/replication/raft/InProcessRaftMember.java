@@ -121,7 +121,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
     }
 
     @Override
-    public void onLeaderChanged(@Nullable String other) {
+    public void onLeaderChanged(@Nullable String other, long inTerm) {
         term = 0;
         leader = other;
     }

@@ -11,7 +11,7 @@ class NoOpRoleListener implements RoleListener {
     public void onLeaderReady(long term) {}
 
     @Override
-    public void onLeaderChanged(@Nullable String leader) {}
+    public void onLeaderChanged(@Nullable String leader, long term) {}
 
     @Override
     public void onStepDown() {}

@@ -469,7 +469,7 @@ class PrimaryReplicaTest {
     void unrelatedReplicaDataIsReplacedOnlyWithExplicitOption() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(5)) {
             pair.replica.set(1, "own", text(1));
-            pair.runUntil(() -> pair.follower.status().problem().contains("1 operations of its own"));
+            pair.runUntil(() -> pair.follower.status().problem().contains("1 operation of its own"));
             assertThat(pair.copies).isZero();
 
             pair.replaces = true;

@@ -1,5 +1,6 @@
 package io.synap.server.cli;
 
+import io.synap.protocol.text.Plural;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.LruLfuMode;
@@ -82,7 +83,7 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         System.out.println("last entry:     term " + tail.term() + ", index " + tail.index());
         System.out.println("may be missing: writes that were acknowledged after " + plan.newest());
         if (plan.missingEntries() > 0) {
-            System.out.println("warning: at least " + plan.missingEntries() + " committed entries are missing");
+            System.out.println("warning: at least " + Plural.of(plan.missingEntries(), "committed entry is", "committed entries are") + " missing");
         }
         tail.warnings().forEach(warning -> System.out.println("warning: " + warning));
         if (appliedOnly) {

@@ -23,7 +23,7 @@ final class SighupHandler {
                 }
             // The previous configuration stays in effect.
             } catch (ConfigException e) {
-                LOG.error("the configuration stays as it is: {}", e.getMessage());
+                LOG.error("the configuration was not reloaded: {}", e.getMessage());
             }
         });
     }

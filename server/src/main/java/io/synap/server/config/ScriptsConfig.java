@@ -12,7 +12,7 @@ public record ScriptsConfig(
         @Setting(
                 value = "2000",
                 range = "10..3600000",
-                about = "The same while a script cannot yield to other clients, as in a transaction.")
+                about = "Script timeout while a script cannot yield to other clients, as in a transaction.")
         int loopTimeMillisMax,
 
         @Setting(

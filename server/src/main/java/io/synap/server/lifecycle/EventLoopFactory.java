@@ -43,10 +43,9 @@ final class EventLoopFactory {
         DirectMemory direct = DirectMemory.of(config);
         if (direct.hasTooManyLoops()) {
             LOG.warn(
-                    "{} event loops can exhaust {} MB of direct memory; lower server.event_loops, or raise"
+                    "{} can exhaust {} MB of direct memory; lower server.event_loops, or raise"
                             + " -XX:MaxDirectMemorySize",
-                    direct.eventLoops(),
-                    direct.bytes() >> 20);
+                    Plural.of(direct.eventLoops(), "event loop"), direct.bytes() >> 20);
         }
     }
 

@@ -77,9 +77,9 @@ final class ClientCommandsTest {
             $ kv dbsize
             3
             $ kv del user:1 user:9
-            1 deleted
+            Deleted 1 key
             $ kv del user:9
-            0 deleted
+            Deleted 0 keys
             exit 1
             $ kv exists user:2
             yes

@@ -146,7 +146,7 @@ public final class AlertRuleDescriptors {
             GROUPS_OMITTED);
     static final FieldSchema NOTIFICATION_TYPE = type(
             "Notification",
-            string("id", "The same for each channel and at each attempt."),
+            string("id", "The id of the notification, which is the same for all channels and attempts."),
             string("type", "One of alert.firing, alert.resolved and alert.test."),
             string("timestamp", "The time of the evaluation, in ISO 8601.")
                     .canonically("time_ms", Format.ISO_8601, "The time of the evaluation."),

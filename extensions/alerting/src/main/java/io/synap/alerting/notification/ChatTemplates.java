@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.protocol.text.Plural;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
@@ -135,10 +136,10 @@ final class ChatTemplates {
         }
         int omitted = data.alertsOmitted() + data.alerts().size() - paragraphs.size();
         if (omitted > 0) {
-            paragraphs.add(omitted + " further alerts are in the history.");
+            paragraphs.add(Plural.of(omitted, "further alert is", "further alerts are") + " in the history.");
         }
         if (data.groupsOmitted() > 0) {
-            paragraphs.add(data.groupsOmitted() + " further groups are above the limit of the rule.");
+            paragraphs.add(Plural.of(data.groupsOmitted(), "further group is", "further groups are") + " above the limit of the rule.");
         }
         paragraphs.add(rule);
         return paragraphs;

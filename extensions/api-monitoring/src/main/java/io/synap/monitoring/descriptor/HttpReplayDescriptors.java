@@ -31,10 +31,10 @@ public final class HttpReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
     private static final Field REPLAY_METHOD = string("method", "The method of the request.");
     private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is truncated.");
-    public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
+    public static final Field METHOD = string("method", "The methods to capture, such as POST or POST,PUT; empty for all.");
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
     public static final Field STATUS =
-            field("status", anyOf(STRING, JsonType.INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
+            field("status", anyOf(STRING, JsonType.INTEGER), "The statuses to capture, such as 404, 5xx or 404,5xx; empty for all.");
     public static final Field DURATION_MS_MIN = integer("duration_ms_min", "The minimum request duration.")
             .range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
@@ -120,10 +120,10 @@ public final class HttpReplayDescriptors {
             integer("failed", "Captures that could not be stored."),
             string("last_error", "The error of the last failed capture.").orNull());
     private static final FieldSchema RESPONSE = FieldSchema.of(
-            map("response_headers", STRING, "With names in lower case."),
+            map("response_headers", STRING, "The headers, with lower-case names."),
             string("response_body", "The body as text, decompressed."),
             flag("response_body_truncated", "Whether the real body was longer."),
-            flag("response_body_binary", "Whether the body is omitted, because it is no text."),
+            flag("response_body_binary", "Whether the body is omitted, because it is binary."),
             array(
                     "redacted",
                     STRING,
@@ -187,10 +187,10 @@ public final class HttpReplayDescriptors {
                     RequestRecordDescriptors.GEO,
                     TRUNCATED,
                     string("query", "The query, without the question mark."),
-                    map("headers", STRING, "With names in lower case."),
+                    map("headers", STRING, "The headers, with lower-case names."),
                     string("body", "The body as text, decompressed."),
                     flag("body_truncated", "Whether the real body was longer."),
-                    flag("body_binary", "Whether the body is omitted, because it is no text."),
+                    flag("body_binary", "Whether the body is omitted, because it is binary."),
                     RESPONSE)
             .at(CommandRoute.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
@@ -241,7 +241,7 @@ public final class HttpReplayDescriptors {
     private HttpReplayDescriptors() {}
 
     private static Field recorded(String name) {
-        return string(name, "As in the record of the request.").orNull();
+        return string(name, "The value of this field in the request record.").orNull();
     }
 
     private static Field filter(String name) {

@@ -39,9 +39,9 @@ public final class RequestRecordDescriptors {
 
     private static final FieldSchema REQUEST_LOCATION_TYPE = type(
             "RequestPlace",
-            string("country", "Two letters of ISO 3166-1.").orNull(),
-            string("region", "As the source names it.").orNull(),
-            string("city", "As the source names it.").orNull(),
+            string("country", "The two-letter ISO 3166-1 country code.").orNull(),
+            string("region", "The region that the geolocation source reports.").orNull(),
+            string("city", "The city that the geolocation source reports.").orNull(),
             number("lat", "In degrees.").orNull(),
             number("lon", "In degrees.").orNull(),
             string("source", "The source of the location.").oneOf("platform", "header", "ip", "none"));
@@ -51,7 +51,7 @@ public final class RequestRecordDescriptors {
             DURATION_MS,
             integer("request_bytes", "The size of the body; 0 if it is not known."),
             integer("response_bytes", "The size of the body; 0 if it is not known."));
-    static final Field GEO = field("geo", REQUEST_LOCATION_TYPE, "Where the client is.");
+    static final Field GEO = field("geo", REQUEST_LOCATION_TYPE, "The location of the client.");
     private static final FieldSchema REQUEST_RECORD_TYPE = type(
             "RequestRecord",
             PROJECT,
@@ -64,9 +64,9 @@ public final class RequestRecordDescriptors {
             string("correlation_id", "The id that related requests, events and messages share.")
                     .orNull(),
             string("causation_id", "The id of what has caused the request.").orNull(),
-            string("trace_id", "As in OpenTelemetry.").orNull(),
-            string("span_id", "As in OpenTelemetry.").orNull(),
-            string("parent_span_id", "As in OpenTelemetry.").orNull(),
+            string("trace_id", "The OpenTelemetry trace id.").orNull(),
+            string("span_id", "The OpenTelemetry span id.").orNull(),
+            string("parent_span_id", "The OpenTelemetry parent span id.").orNull(),
             string("user", "The user that sent the request.").orNull(),
             string("version", "The version of the service.").orNull(),
             string("stage", "Where the service runs, such as production.").orNull(),

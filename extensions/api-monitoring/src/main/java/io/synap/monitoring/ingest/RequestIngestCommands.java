@@ -1,5 +1,6 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.protocol.text.Plural;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -58,7 +59,7 @@ public final class RequestIngestCommands {
                         .read(OtlpLogsProtocol.exportRequestReader(request, body)));
         String message = receipt.rejected() == 0
                 ? ""
-                : receipt.rejected() + " spans were rejected; the first has index "
+                : Plural.of(receipt.rejected(), "span was", "spans were") + " rejected; the first has index "
                         + receipt.errors().getFirst().index() + ": "
                         + receipt.errors().getFirst().message();
         return OtlpLogsProtocol.exportResponse(request, "rejectedSpans", receipt.rejected(), message);

@@ -100,11 +100,11 @@ class ListQuerySchemaTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        colour__eq=red | 'colour' is no field
-        order_by=colour | 'colour' is no field
-        size__near=1 | 'near' is no operator
+        colour__eq=red | 'colour' is not a field
+        order_by=colour | 'colour' is not a field
+        size__near=1 | 'near' is not an operator
         size=big | size must be an integer
-        size__like=1% | like needs a text
+        size__like=1% | like requires a string field
         time_ms__gt=yesterday | time_ms must be milliseconds
         level=loud | one of info, warn, error
         name__like=a\\ | must not end with a backslash

@@ -28,17 +28,17 @@ public final class JobRunDescriptors {
     private static final Field ENDED_MS = integer("ended_ms", "When it has ended.");
     static final Field LAST_ERROR =
             string("last_error", "Why the last failed attempt has failed, or why the schedule cannot publish.");
-    public static final Field PROGRESS = integer("progress", "From 0 to 100.").range(0, 100);
+    public static final Field PROGRESS = integer("progress", "The progress of the job, from 0 to 100.").range(0, 100);
     public static final Field NOTE = string("note", "What the worker is doing.");
-    public static final Field CORRELATION_ID = string("correlation_id", "The chain that the job belongs to.");
-    public static final Field CAUSATION_ID = string("causation_id", "What has caused the job.");
-    public static final Field PAYLOAD = any("payload", "What the handler gets.");
+    public static final Field CORRELATION_ID = string("correlation_id", "The correlation id of the job.");
+    public static final Field CAUSATION_ID = string("causation_id", "The causation id of the job.");
+    public static final Field PAYLOAD = any("payload", "The payload that is passed to the handler.");
     public static final Field KEY = string(
             "key", "If the history has a job of this type with this key, it is returned and nothing is published.");
     public static final Field DELAY_MS =
             integer("delay_ms", "The time until a worker can receive the job.").range(0, Duration.ofDays(365));
     public static final Field RECEIPT = string("receipt", "The receipt of the delivery that the worker holds.");
-    public static final Field RESULT = any("result", "What the job has produced.");
+    public static final Field RESULT = any("result", "The result of the job.");
 
     static final FieldSchema RUN_STATE = FieldSchema.of(
             ID,

@@ -94,7 +94,7 @@ public final class JobScheduleDescriptors {
             .returns(JOB_SCHEDULE_TYPE)
             .at(CommandRoute.get("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec UPDATE_SCHEDULE = ALL.configure(
-                    "jobs.update_schedule", "Changes those settings of a schedule that are given.")
+                    "jobs.update_schedule", "Updates the given settings of a schedule.")
             .takes(JobRunDescriptors.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
             .returns(CHANGED_SCHEDULE)
             .at(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
@@ -108,7 +108,7 @@ public final class JobScheduleDescriptors {
             .returns(CHANGED_SCHEDULE)
             .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
     public static final CommandSpec RESUME_SCHEDULE = ALL.configure(
-                    "jobs.resume_schedule", "Continues a schedule with its next tick.")
+                    "jobs.resume_schedule", "Resumes a schedule with its next tick.")
             .takes(JobRunDescriptors.ID)
             .returns(CHANGED_SCHEDULE)
             .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));

@@ -21,7 +21,7 @@ import java.time.Duration;
 public final class JobTypeDescriptors {
     public static final Field TYPE = string("type", "The name of the type of job.");
     public static final Field HANDLER = string("handler", "What executes its jobs: worker, webhook or builtin.");
-    public static final Field DESCRIPTION = string("description", "What its jobs do.");
+    public static final Field DESCRIPTION = string("description", "The description of the job type.");
     static final Field QUEUE = string("queue", "The queue of the type.");
     public static final Field URL = string("url", "The address of the webhook; it is shown without its path.");
     public static final Field ATTEMPTS_MAX = integer("attempts_max", "Failed attempts until a job is a dead letter.")
@@ -75,7 +75,7 @@ public final class JobTypeDescriptors {
             .returns(JOB_TYPE_TYPE)
             .at(CommandRoute.get("/api/v1/jobs/{type}"));
     public static final CommandSpec UPDATE_TYPE = ALL.configure(
-                    "jobs.update_type", "Changes those settings of a type of job that are given.")
+                    "jobs.update_type", "Updates the given settings of a job type.")
             .takes(TYPE, JOB_SETTINGS)
             .returns(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
             .at(CommandRoute.put("/api/v1/jobs/{type}"));

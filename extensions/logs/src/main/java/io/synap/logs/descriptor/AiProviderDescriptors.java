@@ -31,9 +31,9 @@ public final class AiProviderDescriptors {
             STRING,
             "The providers in fallback order, each as NAME or NAME:MODEL. An empty list disables AI.");
     static final Field INPUT_TOKENS =
-            integer("input_tokens", "As the provider has counted them; 0 if it has not said.");
+            integer("input_tokens", "The number of input tokens that the provider reported; 0 if unknown.");
     static final Field OUTPUT_TOKENS =
-            integer("output_tokens", "As the provider has counted them; 0 if it has not said.");
+            integer("output_tokens", "The number of output tokens that the provider reported; 0 if unknown.");
 
     private static final FieldSchema AI_PROVIDER_TYPE = type(
             "AiProvider",
@@ -84,7 +84,7 @@ public final class AiProviderDescriptors {
                     MODEL,
                     INPUT_TOKENS,
                     OUTPUT_TOKENS,
-                    number("cost", "By the prices in the settings; null if they have none for the model.")
+                    number("cost", "The cost at the configured prices; null if they have none for the model.")
                             .orNull(),
                     flag("cached", "Whether the answer is from the cache."),
                     flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the text."))

@@ -63,11 +63,11 @@ public final class AssistantDescriptors {
             array("pattern_ids", JsonType.STRING, "The patterns that the answer is mainly about."),
             array("knowledge_ids", JsonType.STRING, "The entries of the knowledge base that fit them."),
             optional(
-                    string("provider", "Which one has answered."),
-                    string("model", "Which one has answered."),
+                    string("provider", "The provider that answered."),
+                    string("model", "The model that answered."),
                     AiProviderDescriptors.INPUT_TOKENS,
                     AiProviderDescriptors.OUTPUT_TOKENS,
-                    number("cost", "By the prices in the settings; 0 for a cached answer.")
+                    number("cost", "The cost at the configured prices; 0 for a cached answer.")
                             .orNull(),
                     flag("cached", "Whether the answer comes from the cache."),
                     flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the answer."),

@@ -32,7 +32,7 @@ public final class BenchmarkDescriptors {
 
     private static final FieldSchema BENCHMARK_RESULT_TYPE = type(
             "BenchmarkResult",
-            string("operation", "Such as kv.set."),
+            string("operation", "The name of the operation, such as kv.set."),
             integer("count", "The calls that were timed."),
             integer("per_second", "The calls per second of all clients."),
             number("p50_ms", "A percentile of the time of a call, or the longest time."),
@@ -44,7 +44,7 @@ public final class BenchmarkDescriptors {
                             "slower_percent",
                             "How much longer the same number of calls takes than in that run; negative if it is"
                                     + " faster."),
-                    string("verdict", "Changes at 20, 25 and 50 percent.")
+                    string("verdict", "The severity of the slowdown; the thresholds are 20, 25 and 50 percent.")
                             .oneOf("ok", "warning", "regression", "critical")));
     private static final FieldSchema BENCHMARK_TYPE = type(
             "Benchmark",

@@ -54,8 +54,8 @@ public final class KnowledgeDescriptors {
 
     private static final FieldSchema TEXTS = FieldSchema.of(TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS);
     private static final FieldSchema VOTES = FieldSchema.of(
-            integer("helpful_votes", "How many users have voted so."),
-            integer("unhelpful_votes", "How many users have voted so."));
+            integer("helpful_votes", "The number of helpful votes."),
+            integer("unhelpful_votes", "The number of unhelpful votes."));
     private static final FieldSchema KNOWLEDGE_ENTRY_TYPE = type(
             "KnowledgeEntry",
             ID,
@@ -171,9 +171,9 @@ public final class KnowledgeDescriptors {
                     "logs.knowledge.import", "Adds or replaces entries by their ids.")
             .takes(ENTRIES, optional(NEXT))
             .returns(
-                    integer("created", "The number of such entries."),
-                    integer("updated", "The number of such entries."),
-                    integer("unchanged", "The number of such entries."))
+                    integer("created", "The number of created entries."),
+                    integer("updated", "The number of updated entries."),
+                    integer("unchanged", "The number of unchanged entries."))
             .at(CommandRoute.post(PROJECT_PATH + "/knowledge-import"));
 
     private KnowledgeDescriptors() {}

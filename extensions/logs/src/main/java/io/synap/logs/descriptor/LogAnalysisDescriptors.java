@@ -42,8 +42,8 @@ public final class LogAnalysisDescriptors {
             integer("first_ms", "The time of the earliest record.").orNull();
     private static final Field LAST_MS =
             integer("last_ms", "The time of the latest record.").orNull();
-    private static final Field BEFORE = integer("before", "In the earlier analysis.");
-    private static final Field AFTER = integer("after", "In the later analysis.");
+    private static final Field BEFORE = integer("before", "The value in the earlier analysis.");
+    private static final Field AFTER = integer("after", "The value in the later analysis.");
     private static final Field FACTOR = number("factor", "The later value as a multiple of the earlier one.")
             .orNull();
     public static final Field FILE = string("file", "The id of the uploaded file to analyse.");
@@ -96,7 +96,7 @@ public final class LogAnalysisDescriptors {
             string("category", "The class of the pattern; none if it reports no error."),
             string("severity", "How urgent the error is."),
             number("confidence", "The share of the evidence that is for the class."),
-            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "What has decided the class."),
+            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "The evidence for the classification."),
             optional(integer("problem_count", "How many of its records report a problem.")
                     .orNull()));
     private static final FieldSchema EXCEPTION_GROUP_TYPE = type(
@@ -143,7 +143,7 @@ public final class LogAnalysisDescriptors {
             string("room", "The room that it reads.").orNull(),
             map("filters", JsonType.ANY, "The filters of its request."),
             STATUS,
-            integer("progress", "In percent. Only the leader knows it while the analysis runs."),
+            integer("progress", "The progress in percent. Only the leader knows it while the analysis runs."),
             ERROR,
             LogCommandFields.CREATED_MS,
             integer("started_ms", "When its last attempt began.").orNull(),
@@ -178,8 +178,8 @@ public final class LogAnalysisDescriptors {
             PATTERN_ID,
             TEMPLATE,
             NAME,
-            field("earlier_timing", TIMING_TYPE, "In the earlier analysis."),
-            field("timing", TIMING_TYPE, "In the later analysis."),
+            field("earlier_timing", TIMING_TYPE, "The value in the earlier analysis."),
+            field("timing", TIMING_TYPE, "The value in the later analysis."),
             FACTOR);
     private static final FieldSchema PATTERN_CHANGE_TYPE = type(
             "PatternChange",
@@ -209,16 +209,16 @@ public final class LogAnalysisDescriptors {
                     filters(
                             ID,
                             NAME,
-                            FileUploadDescriptors.STATUS,
-                            string("kind", "Only those of this kind: file, range or room."),
-                            FILE,
-                            ROOM,
-                            LogCommandFields.ERROR_TEXT,
-                            LogProjectDescriptors.RECORDS,
-                            LogCommandFields.ERRORS,
-                            integer("anomalies", "Only those with so many anomalies."),
+                            string("status", "Only analyses with this status: queued, running, completed, failed or cancelled."),
+                            string("kind", "Only analyses of this kind: file, range or room."),
+                            string("file", "Only analyses of this file."),
+string("room", "Only analyses of this room."),
+string("error", "Only analyses that failed with this error."),
+integer("records", "Only analyses with this number of records."),
+integer("errors", "Only analyses with this number of error or fatal records."),
+                            integer("anomalies", "Only analyses with this number of anomalies."),
                             LogCommandFields.CREATED_MS,
-                            FileUploadDescriptors.ENDED_MS),
+                            integer("ended_ms", "The time at which the analysis ended.")),
                     LogCommandFields.LIST_OPTIONS)
             .returns(
                     array("data", ANALYSIS_TYPE, "The analyses, without their results."),

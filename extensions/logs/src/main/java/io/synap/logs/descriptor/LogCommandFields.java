@@ -55,10 +55,10 @@ public final class LogCommandFields {
             .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
     static final Field MESSAGE = string("message", "The text of the entry, without its header and its further lines.");
     static final Field BODY = string("body", "The entry as it was received.");
-    static final Field LOGGER = string("logger", "As the entry names it.").orNull();
-    static final Field THREAD = string("thread", "As the entry names it.").orNull();
-    static final Field TRACE_ID = string("trace_id", "As the entry names it.").orNull();
-    static final Field SPAN_ID = string("span_id", "As the entry names it.").orNull();
+    static final Field LOGGER = string("logger", "The logger of the log entry.").orNull();
+    static final Field THREAD = string("thread", "The thread of the log entry.").orNull();
+    static final Field TRACE_ID = string("trace_id", "The trace id of the log entry.").orNull();
+    static final Field SPAN_ID = string("span_id", "The span id of the log entry.").orNull();
     static final Field FORMAT = string("format", "The format in which it was parsed.");
     public static final Field DELETED = flag("deleted", "List those that are soft-deleted.");
     public static final Field ERROR = field("error", JsonType.NULL, "Always null.");

@@ -80,7 +80,7 @@ public final class LogFindingDescriptors {
     public static final Field LAG_MS = integer(
                     "lag_ms", "The longest time between two records that belong together; 60,000 by default.")
             .range(1, 3_600_000);
-    public static final Field SUPPORT_MIN = integer("support_min", "The fewest cases that make a pair; 3 by default.")
+    public static final Field SUPPORT_MIN = integer("support_min", "The minimum support of a pair; 3 by default.")
             .range(2, 1_000_000);
     public static final Field REFERENCE =
             string("reference", "The source or file whose clock is right; by default the one with the most records.");
@@ -148,9 +148,9 @@ public final class LogFindingDescriptors {
             array("limits_reached", STRING, "What was omitted, as sentences."));
     private static final FieldSchema TREND_TYPE = type(
             "Trend",
-            string("direction", "It is unknown with fewer than 8 steps of time.")
+            string("direction", "The direction of the trend; unknown with fewer than 8 time buckets.")
                     .oneOf("rising", "falling", "steady", "unknown"),
-            number("factor", "From the first step to the last, along the trend."));
+            number("factor", "The change along the trend, from the first time bucket to the last."));
     private static final FieldSchema CHANGE_POINT_TYPE = type(
             "ChangePoint",
             LogCommandFields.TIME_MS,
@@ -214,7 +214,7 @@ public final class LogFindingDescriptors {
             integer("last_ms", "The times of its first and its last record on the timeline."),
             field("skew", CLOCK_SKEW_TYPE, "How far its clock is ahead of the reference."),
             array("counts", INTEGER, "Its records in each bucket."),
-            array("errors", INTEGER, "Those with the level error or fatal."));
+            array("errors", INTEGER, "The number of records with the level error or fatal."));
     static final Field BOTTLENECKS =
             array("bottlenecks", BOTTLENECK_TYPE, "The durations of each pattern and name, the greatest total first.");
     static final FieldSchema BODY_FILTERS =
@@ -250,7 +250,7 @@ public final class LogFindingDescriptors {
                     array(
                             "findings",
                             ANOMALY_FINDING_TYPE,
-                            "Those of incidents, the probable cause first; then errors; then by score."),
+                            "The findings: those of incidents, the probable cause first; then errors; then by score."),
                     TOTAL,
                     map("kinds", INTEGER, "The number of findings of each kind."),
                     FINDING_RECORDS,

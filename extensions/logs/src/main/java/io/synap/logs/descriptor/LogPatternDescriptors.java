@@ -78,10 +78,10 @@ public final class LogPatternDescriptors {
     private static final FieldSchema VALUE_NUMBERS_TYPE = type(
             "ValueNumbers",
             ENTRY_COUNT,
-            string("unit", "ms, bytes, % or empty."),
-            number("min", "Of the numbers."),
-            number("max", "Of the numbers."),
-            number("mean", "Of the numbers."),
+            string("unit", "The unit: ms, bytes, % or empty."),
+            number("min", "The minimum of the numeric values."),
+            number("max", "The maximum of the numeric values."),
+            number("mean", "The mean of the numeric values."),
             number("p50", "An estimate of the percentile."),
             number("p90", "An estimate of the percentile."),
             number("p99", "An estimate of the percentile."));
@@ -97,7 +97,7 @@ public final class LogPatternDescriptors {
             array("variables", PATTERN_VARIABLE_TYPE, "The values of its first 16 variables.");
     private static final FieldSchema PATTERN_PART_TYPE = type("PatternPart", ID, TEMPLATE, ENTRY_COUNT, VARIABLES);
     static final Field EVIDENCE =
-            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "What has decided the class, the strongest first.");
+            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "The evidence for the classification, the strongest first.");
     private static final FieldSchema PATTERN_TYPE = type(
             "Pattern",
             PATTERN_HEADER,

@@ -51,7 +51,7 @@ public final class LogSearchDescriptors {
     public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
             .range(1, 16);
     public static final Field LAST_MS =
-            integer("last_ms", "Only entries of so many past milliseconds, instead of from.");
+            integer("last_ms", "Only entries of the last N milliseconds, instead of from.");
     private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
     public static final Field STEP_MS =
             integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");
@@ -144,7 +144,7 @@ public final class LogSearchDescriptors {
             .returns(DATA, ERROR, SEARCH_METADATA)
             .at(CommandRoute.get(PROJECT_PATH + "/search"));
     public static final CommandSpec HISTOGRAM = SCOPED.read(
-                    "logs.histogram", "Counts the records that a search finds by steps of time.")
+                    "logs.histogram", "Returns a histogram of the matching records over time.")
             .takes(SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION)
             .returns(
                     BY,

@@ -98,7 +98,7 @@ class LogFormatsTest {
         "%{time, '', has no }",
         "%{IP:client}, '', the type 'client'",
         "%(%{a}, '', %) is missing",
-        "(?<a>.*), '', no regular expression",
+        "(?<a>.*), '', not a regular expression",
         "%{time}, yyyy-MM-dd, time_layout",
         "'', '', it needs"
     })

@@ -259,7 +259,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
     private void logIfReachableAgain(ClusterStatus.MemberProgress member) {
         if (member.reachable() && unreachableMembers.remove(member.member().name())) {
-            LOG.info("the member {} answers again", member.member().name());
+            LOG.info("the member {} is reachable again", member.member().name());
         }
     }
 
@@ -475,15 +475,15 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             String host = dependencies.raftClient().member(member).host();
             ReplicaOfState replicaState = new ReplicaOfState(host + ":" + port, "", true, ShardSequenceVector.ZERO);
             if (diverged) {
-                LOG.info("this server puts its data into a folder damaged-…, and copies that of {}", member);
+                LOG.info("this server quarantines its data in a folder damaged-…, and starts a full sync from {} (member {}, group {})", member, name(), node.groups().ownGroup());
                 FullSyncReceiver.quarantine(storage().files(), storage().directory(), replicaState, node.clock());
             } else {
-                LOG.info("this server is too far behind, and starts a full sync from {}", member);
+                LOG.info("this server is too far behind, and starts a full sync from {} (member {}, group {})", member, name(), node.groups().ownGroup());
                 dependencies.persistence().storeReplicaOfState(replicaState);
             }
             dependencies.restart().run();
         } catch (IOException | RuntimeException error) {
-            LOG.warn("the data of {} cannot be copied: {}", member, error.getMessage());
+            LOG.warn("the full sync from {} cannot start: {}", member, error.getMessage());
         }
     }
 
@@ -502,8 +502,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
 
         @Override
-        public void onLeaderChanged(@Nullable String name) {
-            LOG.info("the leader of the cluster is {}", name == null ? "not known" : name);
+        public void onLeaderChanged(@Nullable String name, long term) {
+            LOG.info("the leader of the cluster is {} (member {}, group {}, term {})", name == null ? "not known" : name, name(), node.groups().ownGroup(), term);
             leaderTracker.setLeader(name);
             node.setPrimaryAddress(null);
             if (name != null) {

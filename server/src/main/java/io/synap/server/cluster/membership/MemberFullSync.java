@@ -1,5 +1,6 @@
 package io.synap.server.cluster.membership;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.AppliedIndex;
@@ -219,8 +220,7 @@ public final class MemberFullSync implements AutoCloseable {
         }
         if (!hasLoggedStandby && !status.leader().isEmpty()) {
             LOG.info(
-                    "this server stands by as a spare, beside {} voters",
-                    status.voters().size());
+                    "this server stands by as a spare, beside {} (member {}, group {}, term {})", Plural.of(status.voters().size(), "voter"), self, node.groups().ownGroup(), status.term());
             hasLoggedStandby = true;
         }
         return false;
@@ -292,7 +292,7 @@ public final class MemberFullSync implements AutoCloseable {
             return;
         }
         LOG.info(
-                "{} does not answer any more, so this server copies the data of {}",
+                "{} is unreachable, so this server starts a full sync from {}",
                 persistence.replicaOfState().primary(),
                 candidateAddress);
         failedSourceChecks = 0;
@@ -356,7 +356,7 @@ public final class MemberFullSync implements AutoCloseable {
             RaftNode.installConfiguration(storage(), raftClient.id(), self, appliedIndex, status);
             appliedIndex.write(storage().files(), storage().directory());
         }
-        LOG.info("this server has the data of the cluster, and restarts as a voter");
+        LOG.info("this server has the data of the cluster, and restarts as a voter (member {}, group {}, term {})", self, node.groups().ownGroup(), status.term());
         storeAndRestart(persistence.replicaOfState().withPrimary("", false));
     }
 

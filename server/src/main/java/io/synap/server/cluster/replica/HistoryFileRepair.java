@@ -1,5 +1,6 @@
 package io.synap.server.cluster.replica;
 
+import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.replica.HistoryFileFetcher;
@@ -213,8 +214,7 @@ final class HistoryFileRepair {
         }
         if (!failures.keySet().containsAll(missing)) {
             LOG.warn(
-                    "{} history files cannot be repaired yet, such as {}: {}",
-                    missing.size(),
+                    "{} cannot be repaired yet, such as {}: {}", Plural.of(missing.size(), "history file"),
                     missing.getFirst(),
                     attempt.problems());
         }

@@ -107,7 +107,7 @@ public final class GlobalStateSync {
             try {
                 var _ = rpc.call(group, PULL + subject, Body.NONE);
             } catch (IOException | SynapException e) {
-                LOG.warn("group {} receives the {} later: {}", group, subject, e.getMessage());
+                LOG.warn("group {} has not received the {}; will retry: {}", group, subject, e.getMessage());
             }
         }
     }

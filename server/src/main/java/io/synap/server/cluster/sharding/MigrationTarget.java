@@ -1,5 +1,6 @@
 package io.synap.server.cluster.sharding;
 
+import io.synap.protocol.text.Plural;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
@@ -273,7 +274,7 @@ final class MigrationTarget {
                 }
             }
         });
-        LOG.warn("this group has taken over {} shards without their data", emptied[0]);
+        LOG.warn("this group has taken over {} without data", Plural.of(emptied[0], "shard"));
         fence.markReconciled(lostGroups);
         return Body.NONE;
     }

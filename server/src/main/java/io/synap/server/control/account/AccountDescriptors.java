@@ -46,7 +46,7 @@ public final class AccountDescriptors {
     private static final Field ACTION = string(
             "action", "read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
     static final Field OLD_PASSWORD =
-            string("old_password", "The present password. Users need it to change their own.");
+            string("old_password", "The current password. Users need it to change their own.");
     static final Field NEW_PASSWORD = string("new_password", "The password.");
     static final Field ACTIONS = array("actions", STRING, "Several actions, instead of action.");
     static final Field NAME = string("name", "Its name.");
@@ -62,10 +62,10 @@ public final class AccountDescriptors {
 
     // Objects, and groups of fields.
     private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
-    static final Field PERMISSIONS = array("permissions", GRANT, "What is allowed.");
+    static final Field PERMISSIONS = array("permissions", GRANT, "The granted permissions.");
     private static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
     private static final FieldSchema PERMISSION = type("Permission", RESOURCE, ACTION);
-    private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "What is allowed.");
+    private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "The granted permissions.");
     private static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
     private static final FieldSchema API_KEY = type(
             "ApiKey",
@@ -100,11 +100,11 @@ public final class AccountDescriptors {
             .requestBody(FieldSchema.NONE);
 
     static final CommandRoute ADD_ROLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/roles"))
-            .about("Gives a user one more role.")
+            .about("Grants a role to a user.")
             .requestBody(ROLE);
 
     static final CommandRoute REMOVE_ROLE_ROUTE = route(CommandRoute.delete("/auth/users/{username}/roles/{role}"))
-            .about("Takes a role from a user.")
+            .about("Revokes a role from a user.")
             .query(FieldSchema.NONE);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);

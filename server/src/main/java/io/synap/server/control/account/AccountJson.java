@@ -123,7 +123,7 @@ final class AccountJson {
         try {
             return JsonObjectReader.of(MAPPER.readTree(json));
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("the record of an account is no JSON", e);
+            throw new IllegalArgumentException("the record of an account is not valid JSON", e);
         }
     }
 

@@ -68,10 +68,10 @@ public final class ConnectionCommandDescriptors {
             .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec DISCARD = connection(
-                    "DISCARD", 1, "Drops a transaction.", NOSCRIPT, LOADING, STALE, FAST)
+                    "DISCARD", 1, "Discards a transaction.", NOSCRIPT, LOADING, STALE, FAST)
             .rateLimitedAs(RateLimitClass.FREE);
     public static final CommandSpec UNWATCH =
-            connection("UNWATCH", 1, "Ends the watch of all keys.", NOSCRIPT, LOADING, STALE, FAST);
+            connection("UNWATCH", 1, "Unwatches all keys.", NOSCRIPT, LOADING, STALE, FAST);
     public static final CommandSpec WATCH = ALL.in(CommandFamily.KEY)
             .other(Permission.READ, "key.watch_for_exec", "Lets EXEC fail if one of the keys changes.")
             .redisOnly("WATCH", -2, KeySpec.ALL, NOSCRIPT, FAST);

@@ -83,7 +83,7 @@ final class LoginHandlers {
         String password = fields.text(AccountDescriptors.NEW_PASSWORD);
         String currentPassword = fields.textOrNull(AccountDescriptors.OLD_PASSWORD);
         if (currentPassword == null && name.equals(caller.account())) {
-            throw JsonObjectReader.invalid("field 'old_password' is missing: it must be the present password");
+            throw JsonObjectReader.invalid("field 'old_password' is missing: it must be the current password");
         }
         caller.call()
                 .await(

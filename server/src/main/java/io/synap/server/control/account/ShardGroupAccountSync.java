@@ -144,7 +144,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         boolean hasSameKey = in.readUTF().equals(accounts.issuers().adminKeyIssuerId());
         if (clusterAuthEnabled && !authEnabled) {
             throw new RpcRefusedException(
-                    "these servers let everybody in, and the cluster does not; start them with auth.enabled: true");
+                    "these servers have authentication disabled, but the cluster requires it; start them with auth.enabled: true");
         }
         if (clusterAuthEnabled && !hasSameKey) {
             throw new RpcRefusedException("these servers need the same key of the administrator as the cluster, or"

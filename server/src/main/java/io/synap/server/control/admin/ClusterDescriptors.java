@@ -58,7 +58,7 @@ public final class ClusterDescriptors {
             "Member",
             string("name", "The name of the member."),
             ADDRESS.about("The address at which the members reach it."),
-            ROLE.about("What the member does, such as leader, follower or spare."),
+            ROLE.about("The role of the member, such as leader, follower or spare."),
             flag("answers", "Whether it responded."),
             optional(
                     integer("behind", "The number of entries that it lacks."),
@@ -83,32 +83,32 @@ public final class ClusterDescriptors {
             GROUP,
             integer("shards", "The number of its shards when the plan was made."),
             integer("bytes", "Their memory."),
-            integer("disk_bytes", "Their history files."),
+            integer("disk_bytes", "The size of the history files of these shards."),
             integer("planned_shards", "The number of its shards after the plan."),
             integer("planned_bytes", "Their memory."),
-            integer("planned_disk_bytes", "Their history files."));
+            integer("planned_disk_bytes", "The size of the history files of these shards."));
     private static final FieldSchema SHARD_MOVE = type(
             "ShardMove",
             integer("shard", "The number of the shard."),
-            integer("from", "The group that had it."),
-            integer("to", "The group that gets it."),
+            integer("from", "The source group."),
+            integer("to", "The target group."),
             integer("bytes", "Its memory when the plan was made."),
-            integer("disk_bytes", "Its history files."),
+            integer("disk_bytes", "The size of its history files."),
             string("state", "The state of the migration.").oneOf("pending", "done", "failed"),
             optional(string("reason", "Why it has failed.")));
     private static final FieldSchema REBALANCE = type(
             "Rebalance",
-            integer("id", "It grows with each rebalance; 0 for a dry run."),
+            integer("id", "The id of the rebalance, which increases with each one; 0 for a dry run."),
             string("state", "The state of the rebalance; planned for a dry run.")
                     .oneOf("none", "planned", "running", "done", "cancelled"),
             flag("automatic", "Whether a joining group has started it."),
             flag("even", "Whether the groups are as even as the sizes of the shards allow, after the plan."),
             integer("moved", "The number of shards that have migrated."),
             integer("moved_bytes", "Their memory."),
-            integer("moved_disk_bytes", "Their history files."),
+            integer("moved_disk_bytes", "The size of the history files of these shards."),
             integer("pending", "The number of shards that have not migrated yet."),
             integer("pending_bytes", "Their memory."),
-            integer("pending_disk_bytes", "Their history files."),
+            integer("pending_disk_bytes", "The size of the history files of these shards."),
             string("waits_for", "Why it makes no progress at present; otherwise empty."),
             WITHOUT,
             array("obstacles", JsonType.STRING, "Why the groups cannot become more even."),
@@ -121,8 +121,8 @@ public final class ClusterDescriptors {
             RESP_PORT,
             STAGE,
             string("problem", "Why the replica does not follow; empty if it does."),
-            integer("copied_bytes", "How much of the copy has arrived."),
-            integer("copy_bytes", "The size of the copy."),
+            integer("copied_bytes", "The number of bytes received in the full sync."),
+            integer("copy_bytes", "The total size of the full sync."),
             optional(SILENT_SECONDS));
     private static final FieldSchema LAG = type(
             "Lag",
@@ -131,8 +131,8 @@ public final class ClusterDescriptors {
             number("seconds", "The age of the oldest of them.").canonically("age_ms", Format.SECONDS));
     private static final FieldSchema REPLICA_LAG = type(
             "ReplicaLag",
-            field("applied", LAG, "What it has not applied."),
-            field("synced", LAG, "What it does not have on disk."));
+            field("applied", LAG, "The lag in operations that the replica has not applied."),
+            field("synced", LAG, "The lag in operations that are not durable on the replica."));
     private static final FieldSchema REPLICA = type(
             "Replica",
             string("name", "The name of the replica."),
@@ -153,7 +153,7 @@ public final class ClusterDescriptors {
                     NODE,
                     GROUP,
                     LEADER,
-                    integer("term", "It grows with each election."),
+                    integer("term", "The Raft term, which increases with each election."),
                     integer("feature_level", "The level of the data format that all members understand."),
                     array("members", MEMBER, "The members of this shard group."))
             .with(CommandTrait.ON_ALL_NAMES)
@@ -186,7 +186,7 @@ public final class ClusterDescriptors {
             .returns(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/move"));
     static final CommandSpec CLUSTER_REBALANCE = ALL.admin(
-                    "cluster.rebalance", "Starts to even out the bytes of the shard groups, and returns the plan.")
+                    "cluster.rebalance", "Starts to rebalance the shard groups by data size, and returns the plan.")
             .takes(optional(WITHOUT, DRY_RUN))
             .returns(REBALANCE)
             .at(CommandRoute.post("/api/v1/cluster/rebalance"));
@@ -196,7 +196,7 @@ public final class ClusterDescriptors {
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/cluster/rebalance"));
     static final CommandSpec CLUSTER_REBALANCE_CANCEL = ALL.admin(
-                    "cluster.rebalance_cancel", "Ends the running rebalance after its present migration.")
+                    "cluster.rebalance_cancel", "Cancels the running rebalance after its current migration.")
             .returns(REBALANCE)
             .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(

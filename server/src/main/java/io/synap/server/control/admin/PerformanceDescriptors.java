@@ -26,7 +26,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 public final class PerformanceDescriptors {
     // Arguments.
     static final Field OPERATION = string(
-            "operation", "Such as kv.get, queue.publish, log.fsync, GET /api/v1/kv/{key} or custom.checkout_seconds.");
+            "operation", "The name of the operation, such as kv.get, queue.publish, log.fsync, GET /api/v1/kv/{key} or custom.checkout_seconds.");
     static final Field MEAN_MS = number("mean_ms", "The mean duration.");
     public static final Field FORMAT =
             string("format", "The form of the report; json by default.").oneOf("json", "html");
@@ -34,7 +34,7 @@ public final class PerformanceDescriptors {
             "name",
             "The name of the metric: lower-case letters, digits and underscores. That of a counter ends with _total.");
     static final Field TYPE = string("type", "One of counter, gauge and histogram.");
-    static final Field HELP = string("help", "What the metric means.");
+    static final Field HELP = string("help", "The help text of the metric.");
     static final Field LABELS = map("labels", STRING, "The labels of the series, at most 8.");
     static final Field VALUE =
             number("value", "What a counter adds (1 by default), a gauge becomes, or a histogram counts.");
@@ -59,9 +59,9 @@ public final class PerformanceDescriptors {
             "PerformanceResource",
             METRIC_NAME.about("One of cpu, event_loop, memory, data, disk and error_rate."),
             number("percent", "The value in percent."),
-            optional(integer("threshold_percent", "Values above it are findings.")),
+            optional(integer("threshold_percent", "The threshold above which a value is reported as a finding.")),
             LEVEL,
-            optional(integer("used_bytes", "What is used."), integer("max_bytes", "What can be used.")));
+            optional(integer("used_bytes", "The number of bytes in use."), integer("max_bytes", "The capacity in bytes.")));
     static final Field RESOURCES =
             array("resources", PERFORMANCE_RESOURCE, "The use of processors, memory and disk, and the error rate.");
     private static final FieldSchema PERFORMANCE_FINDING = type(
@@ -70,7 +70,7 @@ public final class PerformanceDescriptors {
             optional(OPERATION.about("The operation of a regression.")),
             LEVEL,
             VALUE.about("The value in percent."),
-            integer("threshold", "Values above it are findings."),
+            integer("threshold", "The threshold above which a value is reported as a finding."),
             string("summary", "The finding as a sentence."));
     static final Field FINDINGS =
             array("findings", PERFORMANCE_FINDING, "What is over its threshold, the worst first.");
@@ -95,7 +95,7 @@ public final class PerformanceDescriptors {
             number("p95_ms", "A percentile of the duration, estimated from buckets."),
             number("p99_ms", "A percentile of the duration, estimated from buckets."),
             optional(
-                    number("baseline_ms", "The usual mean duration."),
+                    number("baseline_ms", "The baseline mean duration."),
                     number("change_percent", "By how much the mean exceeds the baseline.")),
             LEVEL);
     private static final FieldSchema PERFORMANCE_POINT = type(
@@ -145,7 +145,7 @@ public final class PerformanceDescriptors {
     static final CommandSpec LIST_BASELINES = read("list_baselines", "Lists the baselines of operations.")
             .returns(BASELINES)
             .at(CommandRoute.get("/api/v1/performance/baselines").listing("baselines"));
-    static final CommandSpec SET_BASELINE = change("set_baseline", "Sets the usual mean duration of an operation.")
+    static final CommandSpec SET_BASELINE = change("set_baseline", "Sets the baseline mean duration of an operation.")
             .takes(OPERATION, MEAN_MS)
             .returns(PERFORMANCE_BASELINE)
             .at(CommandRoute.put("/api/v1/performance/baselines"));

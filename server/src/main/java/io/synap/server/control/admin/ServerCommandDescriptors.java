@@ -103,9 +103,9 @@ public final class ServerCommandDescriptors {
             optional(
                     string("source", "Where the value comes from."),
                     flag("live", "Whether a reload can change it."),
-                    string("default", "The value that it has unless it is set."),
-                    string("allowed", "Which values it can have."),
-                    string("description", "What it does."),
+                    string("default", "The default value."),
+                    string("allowed", "The allowed values."),
+                    string("description", "The description of the setting."),
                     flag("applied", "False if the change needs a restart.")));
     private static final Field SETTINGS = array("settings", SETTING, "The settings.");
     private static final FieldSchema SLOW_COMMAND = type(
@@ -310,7 +310,7 @@ public final class ServerCommandDescriptors {
             .returns(SETTINGS, COUNT)
             .at(CommandRoute.get("/config")
                     .withPrefixAlias()
-                    .about("The settings in force, and where they come from."));
+                    .about("The effective settings, and where they come from."));
     static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reloads the configuration file.")
             .returns(SETTINGS, COUNT)
             .at(CommandRoute.post("/config/reload")

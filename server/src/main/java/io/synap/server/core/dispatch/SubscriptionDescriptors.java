@@ -12,7 +12,7 @@ public final class SubscriptionDescriptors {
     static final CommandSpec LIST =
             ALL.other(Permission.READ, "subscription.list", "Lists the subscriptions of the connection.");
     static final CommandSpec CREDIT =
-            ALL.other(Permission.READ, "subscription.credit", "Lets the server send more events.");
+            ALL.other(Permission.READ, "subscription.credit", "Grants a subscription credit for more events.");
     static final CommandSpec CLOSE = ALL.other(Permission.READ, "subscription.close", "Ends a subscription.");
 
     private SubscriptionDescriptors() {}

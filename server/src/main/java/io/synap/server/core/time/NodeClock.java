@@ -294,7 +294,7 @@ public final class NodeClock {
     private static void logStep(long step) {
         if (Math.abs(step) >= STEP_MILLIS_MIN) {
             LOG.warn(
-                    "the wall clock was set {} by {} ms; times to live, leases and delays do not change",
+                    "the wall clock was set {} by {} ms; TTLs, leases and delays do not change",
                     step > 0 ? "forward" : "back",
                     Math.abs(step));
         }

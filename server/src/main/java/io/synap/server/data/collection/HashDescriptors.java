@@ -47,13 +47,13 @@ public final class HashDescriptors {
     static final CommandSpec HSCAN = ALL.read(
                     "hash.scan", "Returns some fields with their values, and a cursor for more.")
             .redisOnly("HSCAN", -3, KeySpec.ONE);
-    static final CommandSpec HEXPIRE = ALL.write("hash.expire", "Lets fields expire after some seconds.")
+    static final CommandSpec HEXPIRE = ALL.write("hash.expire", "Sets the TTL of fields in seconds.")
             .redisOnly("HEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec HPEXPIRE = ALL.write("hash.pexpire", "Lets fields expire after some milliseconds.")
+    static final CommandSpec HPEXPIRE = ALL.write("hash.pexpire", "Sets the TTL of fields in milliseconds.")
             .redisOnly("HPEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec HEXPIREAT = ALL.write("hash.expireat", "Lets fields expire at a time in seconds.")
+    static final CommandSpec HEXPIREAT = ALL.write("hash.expireat", "Sets the expiry of fields as a Unix time in seconds.")
             .redisOnly("HEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec HPEXPIREAT = ALL.write("hash.pexpireat", "Lets fields expire at a time in milliseconds.")
+    static final CommandSpec HPEXPIREAT = ALL.write("hash.pexpireat", "Sets the expiry of fields as a Unix time in milliseconds.")
             .redisOnly("HPEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec HPERSIST =
             ALL.write("hash.persist", "Removes the TTLs of hash fields.").redisOnly("HPERSIST", -5, KeySpec.ONE, FAST);

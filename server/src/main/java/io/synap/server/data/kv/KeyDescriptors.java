@@ -47,7 +47,7 @@ public final class KeyDescriptors {
             .returns(KvFields.EXISTS);
 
     static final CommandRoute EXPIRE_ROUTE = CommandRoute.post("/api/v1/kv/{key}/expire")
-            .about("Set the deadline of a key.")
+            .about("Set the expiry of a key.")
             .requestBody(optional(
                     KvFields.TTL_MS,
                     KvFields.TTL,
@@ -61,11 +61,11 @@ public final class KeyDescriptors {
             .returns(KvFields.APPLIED);
 
     static final CommandRoute TTL_ROUTE = CommandRoute.get("/api/v1/kv/{key}/ttl")
-            .about("Return the remaining time to live of a key; null if it has no deadline.")
+            .about("Return the remaining time to live of a key; null if it has no expiry.")
             .returns(KvFields.EXPIRY_TIMES);
 
     static final CommandRoute PERSIST_ROUTE = CommandRoute.post("/api/v1/kv/{key}/persist")
-            .about("Remove the deadline of a key.")
+            .about("Remove the expiry of a key.")
             .returns(KvFields.APPLIED);
 
     static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/kv")
@@ -144,7 +144,7 @@ public final class KeyDescriptors {
             .at(EXISTS_ROUTE)
             .at(CommandRoute.get("/key/{key}/exists").compatible());
     static final CommandSpec KEY_RANDOMKEY = GENERIC.read("key.randomkey", "Returns a random key.")
-            .returns(string("key", "Some key; null if there is none.").orNull())
+            .returns(string("key", "A random key; null if there is none.").orNull())
             .redis("RANDOMKEY", 1, KeySpec.NONE)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/key/randomkey").compatible());
@@ -154,7 +154,7 @@ public final class KeyDescriptors {
             .returns(
                     KEY,
                     integer("bytes", "The memory of the key and its value."),
-                    string("human", "The same with a unit."))
+                    string("human", "The memory usage in human-readable form."))
             .of(ResourceKind.KEY, KEY)
             .at(CommandRoute.get("/memory/{key}/usage").compatible());
     public static final CommandSpec DUMP =
@@ -162,18 +162,18 @@ public final class KeyDescriptors {
     public static final CommandSpec RESTORE = GENERIC.write("key.restore", "Creates a key from what DUMP has returned.")
             .redisOnly("RESTORE", -4, KeySpec.ONE, DENYOOM)
             .with(CommandTrait.DANGEROUS);
-    static final CommandSpec EXPIRE = RETRIED.write("kv.expire", "Lets a key expire after some seconds.")
+    static final CommandSpec EXPIRE = RETRIED.write("kv.expire", "Sets the TTL of a key in seconds.")
             .takes(KvFields.DEADLINE)
             .returns(KvFields.RESULT)
             .redis("EXPIRE", -3, KeySpec.ONE, FAST);
-    static final CommandSpec PEXPIRE = RETRIED.write("kv.pexpire", "Lets a key expire after some milliseconds.")
+    static final CommandSpec PEXPIRE = RETRIED.write("kv.pexpire", "Sets the TTL of a key in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIRE", -3, KeySpec.ONE, FAST)
             .at(EXPIRE_ROUTE);
-    static final CommandSpec EXPIREAT = RETRIED.write("kv.expireat", "Lets a key expire at a time in seconds.")
+    static final CommandSpec EXPIREAT = RETRIED.write("kv.expireat", "Sets the expiry of a key as a Unix time in seconds.")
             .variantOf(EXPIRE)
             .redis("EXPIREAT", -3, KeySpec.ONE, FAST);
-    static final CommandSpec PEXPIREAT = RETRIED.write("kv.pexpireat", "Lets a key expire at a time in milliseconds.")
+    static final CommandSpec PEXPIREAT = RETRIED.write("kv.pexpireat", "Sets the expiry of a key as a Unix time in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIREAT", -3, KeySpec.ONE, FAST);
     static final CommandSpec EXPIRETIME = ON_KEY.read("kv.expiretime", "Returns when a key expires, in seconds.")
@@ -183,10 +183,10 @@ public final class KeyDescriptors {
     static final CommandSpec PEXPIRETIME = ON_KEY.read("kv.pexpiretime", "Returns when a key expires, in milliseconds.")
             .variantOf(EXPIRETIME)
             .redis("PEXPIRETIME", 2, KeySpec.ONE, FAST);
-    static final CommandSpec TTL = ON_KEY.read("kv.ttl", "Returns after how many seconds a key expires.")
+    static final CommandSpec TTL = ON_KEY.read("kv.ttl", "Returns the remaining TTL of a key in seconds.")
             .returns(KvFields.REMAINING_TIME)
             .redis("TTL", 2, KeySpec.ONE, FAST);
-    static final CommandSpec PTTL = ON_KEY.read("kv.pttl", "Returns after how many milliseconds a key expires.")
+    static final CommandSpec PTTL = ON_KEY.read("kv.pttl", "Returns the remaining TTL of a key in milliseconds.")
             .variantOf(EXPIRETIME)
             .redis("PTTL", 2, KeySpec.ONE, FAST)
             .at(TTL_ROUTE);

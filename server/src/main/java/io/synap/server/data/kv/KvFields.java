@@ -65,13 +65,13 @@ final class KvFields {
     static final Field DELTA = integer("delta", "The same as amount.");
     static final Field DECIMAL_AMOUNT = field("amount", anyOf(NUMBER, STRING), "What to add. As a string it is exact.");
     static final Field RATE =
-            integer("rate", "How many are allowed in each period.").atLeast(1);
+            integer("rate", "The number of tokens per period.").atLeast(1);
     static final Field PERIOD_MS =
             integer("period_ms", "The period; 1000 by default.").atLeast(1);
-    static final Field BURST = integer("burst", "How many are allowed at once; as rate by default.")
+    static final Field BURST = integer("burst", "The burst size; equal to rate by default.")
             .atLeast(1);
     static final Field QUANTITY = integer(
-                    "quantity", "How many this request counts; 1 by default. With 0 the limiter is only read.")
+                    "quantity", "The cost of this request in tokens; 1 by default. With 0 the limiter is only read.")
             .atLeast(0);
     static final Field DEL_IF_VERSION = integer("if_version", "Only if the key has this version.");
     static final Field SOURCE = string("source", "Ignored, because the path names the key.");
@@ -164,9 +164,9 @@ final class KvFields {
             optional(VALUE_TYPE, EXPIRE_AT_MS, MEMORY_BYTES));
     private static final FieldSchema KEY_OPERATIONS = type(
             "KeyOperations",
-            integer("gets", "The number of such commands."),
-            integer("sets", "The number of such commands."),
-            integer("dels", "The number of such commands."),
+            integer("gets", "The number of get commands."),
+            integer("sets", "The number of set commands."),
+            integer("dels", "The number of delete commands."),
             integer("hits", "The reads that found their key."),
             integer("misses", "The reads that did not find their key."));
     static final FieldSchema KEY_STATS = type(

@@ -179,7 +179,7 @@ final class KvHandlers {
         long deadline = TtlArgumentParser.read(call.payload(), adapter.now());
         boolean persist = call.payload().flag(KvFields.PERSIST);
         if (deadline != 0 && persist) {
-            throw JsonObjectReader.invalid("'persist' and a deadline exclude each other");
+            throw JsonObjectReader.invalid("'persist' and an expiry exclude each other");
         }
         if (deadline == 0 && !persist) {
             get(call);

@@ -70,7 +70,7 @@ public record KvSetOptions(int flags, long deadline, long version) {
             throw JsonObjectReader.invalid("'nx' and 'xx' exclude each other");
         }
         if (deadline != 0 && (flags & OperationFlags.KEEP_DEADLINE) != 0) {
-            throw JsonObjectReader.invalid("keeping the deadline and setting one exclude each other");
+            throw JsonObjectReader.invalid("keeping the TTL and setting one exclude each other");
         }
         return this;
     }

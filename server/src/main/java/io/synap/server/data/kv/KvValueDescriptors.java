@@ -80,10 +80,10 @@ public final class KvValueDescriptors {
             .returns(array("data", KvFields.KEY_VALUE, "One item for each key, in the order of the request."));
 
     static final CommandRoute MSET_ROUTE =
-            post("/api/v1/kv/mset").about("Set several keys in one step.").returns(SUCCESS, CommonCommandFields.COUNT);
+            post("/api/v1/kv/mset").about("Set several keys atomically.").returns(SUCCESS, CommonCommandFields.COUNT);
 
     static final CommandRoute MSETNX_ROUTE =
-            post("/api/v1/kv/msetnx").about("Set several keys in one step if none of them exists.");
+            post("/api/v1/kv/msetnx").about("Set several keys atomically if none of them exists.");
 
     static final CommandRoute GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
             .about("Return a part of a value. Both ends are included; a negative index counts from the end.")
@@ -108,10 +108,10 @@ public final class KvValueDescriptors {
     static final CommandSpec SETNX = RETRIED.write("kv.setnx", "Sets a key that does not exist.")
             .variantOf(SET)
             .redis("SETNX", 3, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec SETEX = RETRIED.write("kv.setex", "Sets a key that expires after some seconds.")
+    static final CommandSpec SETEX = RETRIED.write("kv.setex", "Sets a key with a TTL in seconds.")
             .variantOf(SET)
             .redis("SETEX", 4, KeySpec.ONE, DENYOOM);
-    static final CommandSpec PSETEX = RETRIED.write("kv.psetex", "Sets a key that expires after some milliseconds.")
+    static final CommandSpec PSETEX = RETRIED.write("kv.psetex", "Sets a key with a TTL in milliseconds.")
             .variantOf(SET)
             .redis("PSETEX", 4, KeySpec.ONE, DENYOOM);
     static final CommandSpec GETSET = RETRIED.take("kv.getset", "Sets a key and returns its old value.")
@@ -203,19 +203,19 @@ public final class KvValueDescriptors {
             .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incrfloat")
             .at(post("/api/v1/kv/{key}/incrbyfloat").about("Add to a decimal number; the exact sum is returned as text."));
-    static final CommandSpec LIMIT_TAKE = RETRIED.modify("limit.take", "Takes from a rate limiter, if enough is left.")
+    static final CommandSpec LIMIT_TAKE = RETRIED.modify("limit.take", "Takes tokens from a rate limiter, if enough are available.")
             .takes(KvFields.RATE, optional(KvFields.PERIOD_MS, KvFields.BURST, KvFields.QUANTITY))
             .returns(
-                    flag("allowed", "Whether enough was left. If not, nothing was taken."),
-                    integer("limit", "How many are allowed at once."),
-                    integer("remaining", "How many are still allowed now."),
+                    flag("allowed", "Whether the request is allowed. If not, no tokens were taken."),
+                    integer("limit", "The burst size."),
+                    integer("remaining", "The number of remaining tokens."),
                     integer(
                             "retry_after_ms",
                             "The time until this quantity is allowed; 0 if it was, -1 if it is more than" + " limit."),
                     integer("reset_after_ms", "The time until remaining is limit again."))
             .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
             .at(post("/api/v1/limit/{key}/take")
-                    .about("Take from a rate limiter; the response says whether enough was left."));
+                    .about("Take tokens from a rate limiter; the response says whether the request is allowed."));
 
     private KvValueDescriptors() {}
 }

@@ -128,7 +128,7 @@ public final class QueueDescriptors {
             .redis("QPUBLISH", -3, KeySpec.ONE, RedisCommandFlag.DENYOOM, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages")
                     .status(201)
-                    .about("Publish a message, or all of messages or none.")
+                    .about("Publish a message, or a batch of messages atomically.")
                     .requestBody(NEW_MESSAGE, optional(QueueFields.MESSAGES))
                     .returns(optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES)))
             .at(CommandRoute.post("/queue/{queue}/publish")
@@ -271,12 +271,12 @@ public final class QueueDescriptors {
             .redis("QDELETE", 2, KeySpec.ONE)
             .at(CommandRoute.delete("/api/v1/queues/{queue}").status(204))
             .at(CommandRoute.delete("/queue/{queue}").compatible());
-    static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Stops the delivery of messages.")
+    static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Pauses the delivery of messages.")
             .returns(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/pause"));
-    static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Continues the delivery of messages.")
+    static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Resumes the delivery of messages.")
             .returns(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
@@ -303,7 +303,7 @@ public final class QueueDescriptors {
                     DeliveryFields.REDRIVE_STATE))
             .redis("QREDRIVE", -2, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
-                    .about("Publish dead letters again: some by ID, or all that match."));
+                    .about("Redrive dead letters: some by ID, or all that match."));
     static final CommandSpec REDRIVESTATE = INSPECT.read("queue.redrivestate", "Returns the progress of a redrive.")
             .returns(DeliveryFields.REDRIVE_STATE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));

@@ -85,7 +85,7 @@ final class QueueFields {
     static final Field MESSAGE_TTL_MS =
             setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The TTL of messages; 0 for no limit.");
     static final Field DEDUP_WINDOW_MS =
-            setting(QueueSetting.DEDUP_WINDOW_MILLIS, "dedup_window_ms", "How long a dedup_id is remembered.");
+            setting(QueueSetting.DEDUP_WINDOW_MILLIS, "dedup_window_ms", "The deduplication window of a dedup_id.");
     static final Field BACKOFF_MIN_MS =
             setting(QueueSetting.BACKOFF_MIN_MILLIS, "backoff_min_ms", "The first backoff; 0 for none.");
     static final Field BACKOFF_MAX_MS =
@@ -98,7 +98,7 @@ final class QueueFields {
             QueueSetting.DEAD_LETTER_RETENTION_MILLIS,
             "dead_letter_retention_ms",
             "How long a dead letter is kept; 0 for no limit.");
-    static final Field PAUSED = flag("paused", "Whether deliveries are stopped.");
+    static final Field PAUSED = flag("paused", "Whether deliveries are paused.");
     static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
     static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
     static final Field CONFIG = map("config", ANY, "The settings, in an object of their own.");

@@ -70,7 +70,7 @@ public final class SharedGroupDescriptors {
     public static final Field PARTITION_COUNT = integer("partition_count", "The number of partitions.");
     public static final Field MEMBER_ID = string("member_id", "The name of the member.");
     public static final Field SESSION_TIMEOUT_SECS =
-            integer("session_timeout_secs", "The same in seconds.").superseded();
+            integer("session_timeout_secs", "The session timeout in seconds.").superseded();
     public static final Field DELAY_MS =
             integer("delay_ms", "The time until it is redelivered.").range(0, MILLIS_MAX);
     public static final Field EXTEND_LEASE_MS =

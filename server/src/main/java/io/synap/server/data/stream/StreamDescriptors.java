@@ -87,7 +87,7 @@ public final class StreamDescriptors {
             .oneOf("none", "key");
     public static final Field EPOCH = integer("epoch", "Distinguishes the room from earlier rooms with its name.");
     public static final Field GENERATION =
-            integer("generation", "It grows with each change of the members or of their partitions.");
+            integer("generation", "The generation of the group, which increases with each change of the members or of their partitions.");
     public static final Field PARTITION_ID = integer("partition_id", "The number of the partition, from 0.");
     public static final Field EVENT_TYPE = string("event_type", "The type of the event.");
     public static final Field TIME = string("time", "For server-sent events: start at this time.")
@@ -195,7 +195,7 @@ public final class StreamDescriptors {
     // These routes have handlers of their own.
     public static final CommandRoute PUBLISH_ROUTE = CommandRoute.post("/api/v1/streams/{room}/events")
             .status(201)
-            .about("Appends an event, or several in one step.")
+            .about("Appends an event, or several atomically.")
             .requestBody(NEW_EVENT, optional(EVENTS))
             .returns(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
 

@@ -31,7 +31,7 @@ import java.util.function.BiFunction;
 
 /** The MCP tools for logs, the knowledge base and tickets. Immutable. */
 public final class McpLogTools {
-    private static final String CURSOR_DESCRIPTION = "From the answer before, with the same arguments.";
+    private static final String CURSOR_DESCRIPTION = "The previous cursor, with the same arguments.";
     private static final String[] LEVELS = {"trace", "debug", "info", "warn", "error", "fatal"};
 
     private static final McpTool PROJECTS = pagedByCommand(
@@ -91,8 +91,8 @@ public final class McpLogTools {
             TICKET,
             projectTool("ticket_update", TicketDescriptors.UPDATE_TICKET, "Changes the status or the severity of a ticket.")
                     .requires("id", "From ticket_list.")
-                    .accepts("status", "How far it is.")
-                    .accepts("severity", "How urgent it is.")
+                    .accepts("status", "The ticket's status.")
+                    .accepts("severity", "The ticket's severity.")
                     .withHints(IDEMPOTENT)
                     .withFormatter(McpLogFormatters::changedTicket));
 

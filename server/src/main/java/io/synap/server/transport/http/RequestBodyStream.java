@@ -183,7 +183,7 @@ final class RequestBodyStream extends InputStream {
                 wait(POLL_MILLIS);
             } catch (InterruptedException e) {
                 // The interrupt status stays cleared, so that the handler can still store its progress.
-                fail("the server stops");
+                fail("the server is stopping");
             }
             hasWaited = true;
         }

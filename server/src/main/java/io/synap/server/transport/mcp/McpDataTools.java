@@ -192,7 +192,7 @@ final class McpDataTools {
     }
 
     private static McpTool paged(McpTool tool, int factor) {
-        return withLimit(tool, factor).accepts("cursor", "From the page before.");
+        return withLimit(tool, factor).accepts("cursor", "The previous cursor.");
     }
 
     /**

@@ -55,7 +55,7 @@ final class AssistantCliTest {
         try (other;
                 CliTranscriptRunner shell = new CliTranscriptRunner(other.port())) {
             assertThat(shell.run("logs chat shop why", ""))
-                    .contains("a\\x1b[2J\\x9b\\r", "has ended before the answer");
+                    .contains("a\\x1b[2J\\x9b\\r", "ended before the final result");
         }
     }
 }

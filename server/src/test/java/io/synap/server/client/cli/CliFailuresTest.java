@@ -68,7 +68,7 @@ class CliFailuresTest {
     @Test
     void sendRepeatsABatchWhoseReplyIsLost() {
         assertThat(shell.run("logs send " + project, linesWithLostReply()))
-                .contains("can be stored twice: 1")
+                .contains("(duplicates are possible): 1")
                 .endsWith("2 accepted, 1 resent\n");
 
         Eventually.until(

@@ -95,7 +95,7 @@ class LogCommandsTest {
         assertThat(run("read PROJECT --limit 2 --where body__endswith=st --raw"))
                 .isEqualTo("first\nlast\n");
         assertThat(run("read PROJECT --limit 1 --raw -q")).isEqualTo("last\n");
-        assertThat(run("read PROJECT --where colour=red")).contains("'colour' is no field");
+        assertThat(run("read PROJECT --where colour=red")).contains("'colour' is not a field");
     }
 
     @Test

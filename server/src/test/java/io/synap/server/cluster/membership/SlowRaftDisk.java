@@ -29,7 +29,7 @@ final class SlowRaftDisk implements AutoCloseable {
             for (String name : List.of("membership", "raftNode", "stateMachine", "directorySyncer")) {
                 owner = field(owner, name).get(owner);
             }
-            field(owner, "nanos").set(owner, delayed);
+            field(owner, "nanoClock").set(owner, delayed);
         }
     }
 

@@ -219,7 +219,7 @@ class RebalanceTest {
         try {
             assertThat(cli(1, "rebalance --without 3"))
                     .contains("upgrade it first\n", "group 3 has shards that cannot migrate")
-                    .endsWith("; others have to stay\nexit 1\n");
+                    .endsWith("; other shards cannot be moved\nexit 1\n");
             assertThat(status().findValuesAsText("state")).containsOnlyOnce("failed");
         } finally {
             groups.node(3).featureLevel().confirm(FeatureLevel.MAX);

@@ -376,7 +376,7 @@ class ReplicationServerTest {
     @Test
     void existingDataIsOverwrittenOnlyWithReplaceOption() {
         two.redis("SET", "own", "x");
-        assertThat(refusal(two, one.address())).contains("1 operations of its own", "--replace");
+        assertThat(refusal(two, one.address())).contains("1 operation of its own", "--replace");
         assertThat(two.redis("GET", "own")).isEqualTo("x");
         JsonNode answer =
                 two.ask("POST /api/v1/replication/follow {\"address\": \"" + one.address() + "\", \"replace\": true}");

@@ -482,7 +482,7 @@ class ClusterWideCommandsTest {
 
         assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.nodeEntry(2) + "\"}"))
                 .startsWith("409")
-                .contains("let everybody in");
+                .contains("have authentication disabled");
         groups.stop(2);
     }
 

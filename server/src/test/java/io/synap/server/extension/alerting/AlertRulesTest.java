@@ -401,7 +401,7 @@ class AlertRulesTest {
                 "'type':'rate'; threshold is missing",
                 "'type':'rate','threshold':'NaN'; must be a number",
                 "'type':'absence','threshold':1; does not take threshold",
-                "'type':'absence','filters':{'colour':'red'}; is no field",
+                "'type':'absence','filters':{'colour':'red'}; is not a field",
                 "'type':'absence','window_ms':0; window_ms must be",
                 "'type':'absence','name':'a\\r\\nBcc: b'; one line",
                 "'type':'absence','channels':['other']; no channel",

@@ -126,7 +126,7 @@ class RequestAlertsTest {
                         ",'metric':'error_rate'", "from 0 to 1",
                         ",'metric':'p95','window_ms':90000", "whole minutes",
                         ",'metric':'p95','group_by':['user']", "grouped by",
-                        ",'metric':'p95','filters':{'level':'error'}", "no field",
+                        ",'metric':'p95','filters':{'level':'error'}", "not a field",
                         ",'metric':'p95','query':'x'", "does not take query")
                 .forEach((more, reason) -> assertThat(
                                 project.post("/rules", "{'id':'r','type':'requests','threshold':5" + more + "}")

@@ -183,7 +183,7 @@ class AnomalyRoutesTest {
         Map.of(
                         "/anomalies {\"from\":2,\"to\":1}", "from must be before to",
                         "/anomalies {\"kinds\":[\"odd\"]}", "new_pattern",
-                        "/anomalies {\"colour__eq\":1}", "no field",
+                        "/anomalies {\"colour__eq\":1}", "not a field",
                         "/correlations {\"by\":\"host\"}", "by must be",
                         "/correlations {\"projects\":[\"absent\"]}", "PROJECT_NOT_FOUND",
                         "/multi-log {\"reference\":\"absent\"}", "reference must be")

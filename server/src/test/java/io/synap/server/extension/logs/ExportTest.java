@@ -242,7 +242,7 @@ class ExportTest {
     void invalidRequestsAreRejectedWithActionableErrors() {
         String export = exportOf(analyse("app.log", ""));
         assertThat(get(export + "csv?table=users").text()).contains("table must be one of records, patterns");
-        assertThat(get(export + "csv?columns=colour").text()).contains("'colour' is no column of records; use time");
+        assertThat(get(export + "csv?columns=colour").text()).contains("'colour' is not a column of records; use time");
         assertThat(get("/export/csv?delimiter=tab").text()).contains("comma or semicolon");
         assertThat(get("/export/csv?from=2&to=1").status()).isEqualTo(400);
         assertThat(get("/export/csv?q=(a").status()).isEqualTo(400);
@@ -335,7 +335,7 @@ class ExportTest {
         assertThat(folder.resolve("a.html")).content(UTF_8).endsWith("</html>\n");
         assertThat(typed.printed(export + folder.resolve("b.html"), "")).contains("need --analysis", "exit 2");
         assertThat(typed.printed(export + folder.resolve("b.csv") + " --columns colour", ""))
-                .contains("no column");
+                .contains("not a column");
         assertThat(folder.toFile().list()).containsExactly("a.html");
     }
 

@@ -48,7 +48,7 @@ class LokiLimitsTest {
         String query = TILL + " | line_format `{{repeat 200000 \"\\x01\"}}`";
 
         assertThat(SHOP.server.get(SHOP.path("query_range", "query", query)).text())
-                .startsWith("the answer has more than 16 MB");
+                .startsWith("the response has more than 16 MB");
     }
 
     @Test

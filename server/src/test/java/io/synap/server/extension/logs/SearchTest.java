@@ -130,12 +130,12 @@ class SearchTest {
     void badArgumentsAreRefused() {
         Map.of(
                         "/search?from=2000&to=1000", "backwards",
-                        "/search?colour__eq=red", "no field",
+                        "/search?colour__eq=red", "not a field",
                         "/search?mode=loud", "mode",
                         "/search?mode=meaning", "needs a question",
                         "/search?cursor=desc_9999999999999999999_1", "cursor",
                         "/search?from=1&last_ms=5", "not both",
-                        "/search/values?field=body", "no field to group by",
+                        "/search/values?field=body", "not a field to group by",
                         "/search/histogram?from=0&to=2000&step_ms=1", "at most 1000 steps")
                 .forEach((path, message) -> {
                     LogServerFixture.Answer answer = server.get(project.path(path));

@@ -133,10 +133,10 @@ class SearchTextTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         a "b c        | position 3: this quotation mark is not closed
         a (b OR c     | position 3: this parenthesis is not closed
-        a b)          | position 4: this parenthesis closes nothing
+        a b)          | position 4: unmatched closing parenthesis
         a OR          | position 5: a word or a phrase is missing
-        a*b           | position 2: a star can only be
-        a colour:red  | position 3: 'colour' is no field
+        a*b           | position 2: a wildcard (*) can only be
+        a colour:red  | position 3: 'colour' is not a field
         level:loud    | position 1: level must be one of
         level:(a b)   | position 7: a field takes one value
         """)

@@ -113,7 +113,7 @@ class SharingTest {
                 .contains(SHOWN);
         assertThat(server.get(link.path(), BROWSER).toString())
                 .startsWith("410")
-                .contains("<h1>", "as often as it allows");
+                .contains("<h1>", "has reached its view limit");
     }
 
     @Test

@@ -178,7 +178,7 @@ class UploadTest {
                             "multipart/form-data; boundary=b")
                     .json();
             assertThat(problem.get("retry_is_safe").asBoolean()).isFalse();
-            assertThat(problem.get("detail").asText()).contains("scanner has failed (1 lines are kept as file-");
+            assertThat(problem.get("detail").asText()).contains("scanner has failed (1 line is kept as file-");
         }
     }
 }

@@ -354,7 +354,7 @@ class ReplayTest {
 
         lab.script = (_, exchange) -> exchange.sendResponseHeaders(200, 100);
         assertThat(replay(id, "").code()).isEqualTo("REPLAY_FAILED");
-        awaitAudit("replay.failed", id, "no whole response");
+        awaitAudit("replay.failed", id, "no complete response");
     }
 
     @Test

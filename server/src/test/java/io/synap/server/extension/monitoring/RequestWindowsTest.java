@@ -226,7 +226,7 @@ class RequestWindowsTest {
                         "startDate=-1", "1970",
                         "startDate=5&endDate=5", "before endDate",
                         "startDate=0&windowSize=1m", "at most 1500 windows",
-                        "colour__eq=red", "no field")
+                        "colour__eq=red", "not a field")
                 .forEach((query, reason) -> assertThat(
                                 traffic.ask("metrics/aggregate", query).toString())
                         .startsWith("400")

@@ -36,7 +36,7 @@ enum PausePoint {
     /** The operations of a snapshot are committed, and the member lists it in the manifest. */
     SNAPSHOT_INSTALL("io/synap/replication/snapshot/Snapshotter", "addToManifest", Target.EITHER, Trigger.SNAPSHOT),
     /** The full sync has reached an index, and the member continues there as a follower. */
-    FULL_SYNC("io/synap/server/cluster/membership/MemberFullSync", "join", Target.FOLLOWER, Trigger.LOST_DISK),
+    FULL_SYNC("io/synap/server/cluster/membership/MemberFullSync", "restartAsVoter", Target.FOLLOWER, Trigger.LOST_DISK),
     /** A server has read the list of voters, and asks to be added. */
     MEMBERSHIP_REQUEST(
             "io/synap/replication/raft/ClusterJoiner", "requestPromotion", Target.FOLLOWER, Trigger.LOST_DISK),
@@ -52,7 +52,7 @@ enum PausePoint {
     MIGRATION_FREEZE("io/synap/server/cluster/sharding/MigrationSource", "freeze", Target.LEADER, Trigger.SHARD_OUT),
     /** The shard is frozen, and the leader lets the other group serve it. */
     MIGRATION_HANDOVER(
-            "io/synap/server/cluster/sharding/MigrationSource", "addUntil", Target.LEADER, Trigger.SHARD_OUT),
+            "io/synap/server/cluster/sharding/MigrationSource", "addOperationsUntil", Target.LEADER, Trigger.SHARD_OUT),
     /** The member has checked that it leads, and loads a piece of a shard. */
     MIGRATION_LOAD("io/synap/server/cluster/sharding/MigrationTarget", "receiveChunk", Target.LEADER, Trigger.SHARD_IN),
     /** The leader's timer has fired, and it checks that a quorum still answers. */

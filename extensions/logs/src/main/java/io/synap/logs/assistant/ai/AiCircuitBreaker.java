@@ -1,5 +1,6 @@
 package io.synap.logs.assistant.ai;
 
+import io.synap.protocol.text.Plural;
 import java.time.Clock;
 import java.time.Duration;
 
@@ -44,7 +45,7 @@ final class AiCircuitBreaker {
         if (wait > 0 || isProbing) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.BREAKER_OPEN,
-                    "its circuit breaker is open after " + failures + " failures; try again in "
+                    "its circuit breaker is open after " + Plural.of(failures, "failure") + "; try again in "
                             + Math.max(1, Math.ceilDiv(wait, 1000)) + " s, or reset the breaker");
         }
         isProbing = true;

@@ -110,7 +110,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                             : TextEncoding.readSecret(FilePaths.of(provider.keyFile())))
                     .strip();
         } catch (IOException e) {
-            throw misconfigured("the server cannot read the provider's key_file; correct its path or its rights");
+            throw misconfigured("the server cannot read the provider's key_file; correct its path or its permissions");
         }
         if (key.isEmpty() && provider.type() != AiSettings.Type.COMPATIBLE) {
             throw misconfigured("the provider has no key; give the server "

@@ -8,6 +8,7 @@ import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
 import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
 import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
 
+import io.synap.protocol.text.Plural;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -123,8 +124,7 @@ public final class ShareLinkCommands {
         long ttlMillis = request.integer(EXPIRES_IN_MS, Math.min(DEFAULT_TTL_MILLIS, ttlMillisMax));
         if (ttlMillis > ttlMillisMax) {
             throw ExtensionRequest.invalid(
-                    "a link lasts at most " + settings.shareLifeMax().toDays()
-                            + " days (logs.share_days_max); expires_in_ms must be at most " + ttlMillisMax);
+                    "a link lasts at most " + Plural.of(settings.shareLifeMax().toDays(), "day") + " (logs.share_days_max); expires_in_ms must be at most " + ttlMillisMax);
         }
         return ttlMillis;
     }

@@ -2,6 +2,7 @@ package io.synap.logs.ingest.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.synap.protocol.text.Plural;
 import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
@@ -137,7 +138,7 @@ final class SyslogGelfListener implements LogSourceReader {
         return refused == 0 || !lineBuffer.status().equals(LogSourceStatus.RUNNING)
                 ? lineBuffer.status()
                 : LogSourceStatus.running(
-                        "it has refused " + refused + " connections, because the limit of connections was reached");
+                        "it has refused " + Plural.of(refused, "connection") + ", because the limit of connections was reached");
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.synap.logs.ingest.source;
 
+import io.synap.protocol.text.Plural;
 import io.synap.client.error.SynapClientException;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
@@ -175,7 +176,7 @@ final class UncommittedLineBuffer {
         } catch (SynapException | SynapClientException e) {
             long lost = pendingLines();
             counters.problem(IngestProblem.DROPPED, lost);
-            LOG.warn("a source has stopped with {} lines that it could not store: {}", lost, e.getMessage());
+            LOG.warn("a source has stopped with {} that it could not store: {}", Plural.of(lost, "line"), e.getMessage());
         } finally {
             heapBudget.openBuffers.decrementAndGet();
         }

@@ -7,6 +7,7 @@ import static io.synap.logs.descriptor.LogCommandFields.ID;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.synap.protocol.text.Plural;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
@@ -140,7 +141,7 @@ public final class FileUploadCommands {
     private static SynapException withStoredLineCounts(SynapException error, List<LogFileUpload> uploads) {
         String storedCounts = uploads.stream()
                 .filter(upload -> upload.lines() > 0)
-                .map(upload -> upload.lines() + " lines are kept as " + upload.file().id())
+                .map(upload -> Plural.of(upload.lines(), "line is", "lines are") + " kept as " + upload.file().id())
                 .collect(Collectors.joining(", "));
         return storedCounts.isEmpty()
                 ? error

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BinaryProtobufReaderTest {
     @ParameterizedTest
     @CsvSource({
-        "0880ff80ffffff80ff80ff0801, a number does not end before byte 11",
-        "0880, a number does not end before byte 2",
+        "0880ff80ffffff80ff80ff0801, unterminated varint before byte 11",
+        "0880, unterminated varint before byte 2",
         "0a818080801061, the field at byte 6 is longer than its message",
         "090102, the field at byte 1 is longer than its message",
         "0b0c, an invalid tag before byte 1"

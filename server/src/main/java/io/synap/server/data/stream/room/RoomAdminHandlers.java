@@ -86,7 +86,7 @@ final class RoomAdminHandlers {
                     "one of count, bytes, before_offset, before_stream_id and before_ms is missing");
         }
         if (limit < 0 || (limit > 0 && !approximate)) {
-            throw JsonObjectReader.invalid("field 'limit' goes with approximate, and must not be negative");
+            throw JsonObjectReader.invalid("field 'limit' requires approximate, and must not be negative");
         }
         return trim;
     }
