@@ -64,7 +64,12 @@
           space: 80,
           values: (_, ticks, __, ___, step) => ticks.map((tick) => clock(tick, step)),
         },
-        { ...axis, ...(format === bytes && { incrs: BYTE_STEPS }), size: format === duration ? 84 : 64, values: (_, ticks) => ticks.map(format) },
+        {
+          ...axis,
+          ...(format === bytes && { incrs: BYTE_STEPS }),
+          size: format === duration ? 84 : 64,
+          values: (_, ticks) => ticks.map(format),
+        },
       ],
       series: [{}, ...Array.from({ length: lineCount }, (_, at) => line(color(colorOf(at))))],
       hooks: { setCursor: [({ cursor }) => (pointed = cursor.idx)], setSelect: [selected] },

@@ -42,8 +42,8 @@
   {#if name === leader}
     <Action label="Drain" title="Drain {name}" run={() => drain(name)}>
       <p>
-        Leadership moves from {name} to another member. Writes pause for a moment, and clients must reconnect. Nothing
-        acknowledged is lost.
+        Leadership moves from {name} to another member. Writes pause for a moment, and clients must reconnect. Nothing acknowledged
+        is lost.
       </p>
     </Action>
   {/if}

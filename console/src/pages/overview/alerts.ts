@@ -46,8 +46,7 @@ export function alertsOf(metrics: Scrape, nowMillis: number): Alert[] {
   const host = share('host_memory_bytes', 'available', 'total');
   if (host < 0.1) alerts.push(critical('HostMemoryLow', `The machine has ${percent(host)} of its memory left.`));
   const files = metrics.sum('process_open_fds') / metrics.sum('process_max_fds');
-  if (files > 0.9)
-    alerts.push(critical('FilesRunOut', `${percent(files)} of the file descriptor limit is in use.`));
+  if (files > 0.9) alerts.push(critical('FilesRunOut', `${percent(files)} of the file descriptor limit is in use.`));
 
   each('log_disk_full', above(0), () => critical('DiskFull', 'Writes are refused, because the disk is full.'));
   each('log_disk_wait_seconds', above(30), (wait) =>

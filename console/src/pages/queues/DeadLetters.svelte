@@ -41,8 +41,8 @@
 
 {#if halted}
   <p class="banner bad">
-    The last redrive stopped automatically: {count(died_again)} of its {plural(redriven, 'message')} failed again.
-    Fix the cause before the next one.
+    The last redrive stopped automatically: {count(died_again)} of its {plural(redriven, 'message')} failed again. Fix the
+    cause before the next one.
   </p>
 {:else if active}
   <div class="banner row">

@@ -48,8 +48,7 @@ export function lineOf(stored: StoredEvent): Line {
   const { id, room, offset, timestamp, event, key, data, fields } = stored;
   const payload = data === null && fields ? fieldsOf(stored).flat().join(' ') : payloadOf(stored);
   // A slice alone would keep the whole text in memory.
-  const start =
-    typeof payload === 'string' ? [...payload.slice(0, START_CHARS_MAX)].join('') : `(${payload.length} B)`;
+  const start = typeof payload === 'string' ? [...payload.slice(0, START_CHARS_MAX)].join('') : `(${payload.length} B)`;
   return { id, room, offset, timestamp, event, key, start };
 }
 

@@ -42,8 +42,7 @@
     return `${done} ${plural(count, 'dead letter')}.`;
   }
 
-  const redrive = (message_ids?: string[]) =>
-    change('POST', `${all}/redrive`, 'Redrove', { message_ids });
+  const redrive = (message_ids?: string[]) => change('POST', `${all}/redrive`, 'Redrove', { message_ids });
 </script>
 
 {#snippet actions(letter: Letter)}

@@ -83,7 +83,9 @@
   {key}
   {selected}
   lines={8}
-  empty={rules?.length === 0 ? 'Nothing watches this project yet. Add a channel, then a rule.' : 'No alerts are firing.'}
+  empty={rules?.length === 0
+    ? 'Nothing watches this project yet. Add a channel, then a rule.'
+    : 'No alerts are firing.'}
 />
 <Cut list={active.value} />
 {#if shown}

@@ -26,7 +26,8 @@ final class BenchReportCommand implements Callable<Integer> {
     @Parameters(
             arity = "1..*",
             paramLabel = "RESULTS",
-            description = "Files written by --json, or folders written by --out. For duplicate rows, the last path wins.")
+            description =
+                    "Files written by --json, or folders written by --out. For duplicate rows, the last path wins.")
     private List<Path> resultPaths;
 
     @Mixin

@@ -84,7 +84,10 @@ final class BenchSuiteOptions {
             description = "For kv: the RESP port of a running server, which is measured instead of a started one.")
     private @Nullable Integer port;
 
-    @Option(names = "--http-port", defaultValue = "15500", description = "The running server's HTTP port (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--http-port",
+            defaultValue = "15500",
+            description = "The running server's HTTP port (default: ${DEFAULT-VALUE}).")
     private int httpPort;
 
     @Option(names = "--pid", description = "The running server's process id (default: from INFO).")
@@ -108,13 +111,15 @@ final class BenchSuiteOptions {
         BenchRunSettings runSettings = runSettings(common);
         CompetitorSelection competitors = baseline == null
                 ? competitorSelection()
-                : competitorSelection().withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
+                : competitorSelection()
+                        .withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
         if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
             throw usageError("--port works only with the suite kv");
         }
         boolean failed = false;
         try (ChildProcessRegistry children = common.openProcessRegistry()) {
-            SuitePlan.Ours synap = members -> members > 1 ? common.clusterProvider(children, members) : synapProvider(common, children);
+            SuitePlan.Ours synap = members ->
+                    members > 1 ? common.clusterProvider(children, members) : synapProvider(common, children);
             BenchSuiteRunner runner = new BenchSuiteRunner(children, synap, runSettings, common.progress());
             for (var suite : selectRows(suites, children, synap).entrySet()) {
                 BenchSuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), competitors);

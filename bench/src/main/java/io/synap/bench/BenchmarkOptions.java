@@ -149,7 +149,9 @@ final class BenchmarkOptions {
     /** Prints the results of a suite, and writes the files with all suites so far; returns the exit code. */
     int publish(BenchmarkSuite suite, List<BenchScenarioResult> rows, String peerVersions) throws IOException {
         BenchSuiteResults results = new BenchSuiteResults(
-                MachineInfo.describe(peerVersions, workFolder, pinning(), Clock.systemUTC()), originalCommandLine(), rows);
+                MachineInfo.describe(peerVersions, workFolder, pinning(), Clock.systemUTC()),
+                originalCommandLine(),
+                rows);
         PrintWriter out = spec.commandLine().getOut();
         out.print(TextResultsWriter.render(results));
         out.flush();

@@ -105,7 +105,9 @@ final class SoakCommand implements Callable<Integer> {
                     + " failed requests and elections. Lost writes and leaks still fail the run.")
     private boolean busyMachine;
 
-    @Option(names = "--seed", description = "The random seed for values and for the choice of followers to kill (default: random).")
+    @Option(
+            names = "--seed",
+            description = "The random seed for values and for the choice of followers to kill (default: random).")
     private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
 
     @Mixin
@@ -138,7 +140,10 @@ final class SoakCommand implements Callable<Integer> {
         printProgress("soak: " + plan.describe());
         try (ChildProcessRegistry children = common.openProcessRegistry()) {
             SynapLauncher synapLauncher = (SynapLauncher) common.synapProvider(children);
-            return common.publish(BenchmarkSuite.SOAK, SoakRunner.run(plan, synapLauncher, children, this::printProgress), "no peers");
+            return common.publish(
+                    BenchmarkSuite.SOAK,
+                    SoakRunner.run(plan, synapLauncher, children, this::printProgress),
+                    "no peers");
         }
     }
 

@@ -94,7 +94,8 @@ public final class CliCommandRegistry {
         }
         CliErrorReporter errorReporter = new CliErrorReporter(context);
         IParameterExceptionHandler usageErrorHandler = (e, _) -> errorReporter.report(e, e.getCommandLine());
-        commandLine.setParameterExceptionHandler(usageErrorHandler)
+        commandLine
+                .setParameterExceptionHandler(usageErrorHandler)
                 .setExecutionExceptionHandler(
                         (failure, command, parsed) -> command.getCommand() instanceof CliInvocation
                                 ? errorReporter.report(failure, command)

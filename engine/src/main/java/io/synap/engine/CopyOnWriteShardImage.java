@@ -229,8 +229,9 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         if (last != null && !isFull(last) && last.bytes() - last.used() >= bytes) {
             return last;
         }
-        ShardImageBuffer items =
-                savedBytes + bytes > savedBytesMax || retainsTooMuch() ? null : tryAllocateBuffer(Math.max(bytes, SLICE_BYTES));
+        ShardImageBuffer items = savedBytes + bytes > savedBytesMax || retainsTooMuch()
+                ? null
+                : tryAllocateBuffer(Math.max(bytes, SLICE_BYTES));
         if (items == null) {
             cancelAsOverrun();
             return null;

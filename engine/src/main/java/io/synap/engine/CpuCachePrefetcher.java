@@ -156,7 +156,9 @@ public final class CpuCachePrefetcher {
         ShardDatabase shardDatabase = (lockedShards & (1L << shards[key])) == 0
                 ? null
                 : engine.shard(shards[key]).databases().find(database);
-        return shardDatabase == null ? 0 : HashTableSegment.findTag(shardDatabase.keys.table.segment(hashes[key]), hashes[key]);
+        return shardDatabase == null
+                ? 0
+                : HashTableSegment.findTag(shardDatabase.keys.table.segment(hashes[key]), hashes[key]);
     }
 
     private long ifMapped(long address) {

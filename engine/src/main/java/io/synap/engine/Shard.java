@@ -96,7 +96,8 @@ public final class Shard implements CollectionCursor.Owner {
         this.keyExecutor = databases.get(0).keyExecutor;
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
-        DataTypeStore.ShardResources parts = new DataTypeStore.ShardResources(pool, options.hashSeed(), units, this::ready);
+        DataTypeStore.ShardResources parts =
+                new DataTypeStore.ShardResources(pool, options.hashSeed(), units, this::ready);
         this.queues = new ShardQueueStore(parts);
         this.streams = new ShardStreamStore(parts, this::time);
         this.topics = new ShardTopicStore(parts);
@@ -327,7 +328,8 @@ public final class Shard implements CollectionCursor.Owner {
      * Executes an operation unless its session has a cached result. Retries are deduplicated here, so that the check
      * follows the order of the log, whichever thread appends.
      */
-    private void executeIdempotently(long operation, long now, int valueLimit, OperationOutcome outcome, OperationResultSink sink) {
+    private void executeIdempotently(
+            long operation, long now, int valueLimit, OperationOutcome outcome, OperationResultSink sink) {
         outcome.clear();
         if (sessions.replayOrReject(operation, outcome, sink)) {
             return;

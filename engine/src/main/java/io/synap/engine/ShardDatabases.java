@@ -97,7 +97,9 @@ public final class ShardDatabases {
         if (policy == EvictionPolicy.NOEVICTION) {
             return 0;
         }
-        return policy.isVolatile() ? sum(keySpace -> keySpace.expiringBytes.get()) : sum(keySpace -> keySpace.usedBytes.get());
+        return policy.isVolatile()
+                ? sum(keySpace -> keySpace.expiringBytes.get())
+                : sum(keySpace -> keySpace.usedBytes.get());
     }
 
     long sum(ToLongFunction<KeySpace> count) {
@@ -127,7 +129,9 @@ public final class ShardDatabases {
         int best = 0;
         long highestRank = Long.MIN_VALUE;
         for (int number = 0; databases.length > 1 && number < databases.length; number++) {
-            long entry = keyCount(number) == 0 ? 0 : get(number).scanner.evictionCandidate(policy, random, excludedEntry, time);
+            long entry = keyCount(number) == 0
+                    ? 0
+                    : get(number).scanner.evictionCandidate(policy, random, excludedEntry, time);
             if (entry != 0) {
                 long rank = policy == EvictionPolicy.VOLATILE_TTL
                         ? -KeyValueEntry.deadline(entry)

@@ -82,7 +82,8 @@ final class ShardImageLoader {
         long slot = keys.table.slotOf(hash, key, keyLength);
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.TREE_ITEM) {
-            boolean isFirstPart = (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
+            boolean isFirstPart =
+                    (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
             check(
                     isFirstPart ? slot == 0 : slot != 0 && KeyValueEntry.version(KeySpace.entryAt(slot)) == version,
                     "the parts of a collection are not in order");

@@ -63,7 +63,8 @@ final class ShardMigrationState {
         this.shard = shard;
         this.units = units;
         this.memory = new LargeValueAllocator(pool);
-        this.holds = new MigrationHistoryFileHolds(() -> shard.streams().history().store(), units);
+        this.holds =
+                new MigrationHistoryFileHolds(() -> shard.streams().history().store(), units);
     }
 
     private final class PlacementUnit extends CopyOnWriteUnit {
@@ -262,7 +263,8 @@ final class ShardMigrationState {
         if (lastMigrationSequence == 0) {
             return seed;
         }
-        long digest = KeyHash.mix(KeyHash.mix(seed, lastMigrationSequence), placement.state().code());
+        long digest = KeyHash.mix(
+                KeyHash.mix(seed, lastMigrationSequence), placement.state().code());
         digest = KeyHash.mix(KeyHash.mix(digest, placement.group()), placement.moves());
         for (Chunk chunk : chunks.values()) {
             digest = range.contains(chunk.sequence) ? LargeValueAllocator.digest(chunk.value, digest, range) : digest;

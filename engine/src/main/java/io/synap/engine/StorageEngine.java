@@ -79,7 +79,8 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
             return false;
         }
         int index = HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        return shards[index].keyExecutor.exceedsValueLimit(operation, EngineOptions.valueLimit(operation, valueBytesMax));
+        return shards[index].keyExecutor.exceedsValueLimit(
+                operation, EngineOptions.valueLimit(operation, valueBytesMax));
     }
 
     /** The maximum size of a value that a client can write. */

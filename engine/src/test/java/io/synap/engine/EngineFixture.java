@@ -65,7 +65,7 @@ final class EngineFixture implements AutoCloseable {
     static <T> T withEncoded(Operation operation, LongFunction<T> use) {
         try (Arena memory = Arena.ofConfined()) {
             int lengthMax = OperationCodec.encodedLengthMax(operation);
-long address = memory.allocate(lengthMax).address();
+            long address = memory.allocate(lengthMax).address();
             int length = OperationCodec.encode(operation, address);
             if (length > lengthMax) {
                 throw new AssertionError("encoded longer than promised: " + operation);
@@ -144,8 +144,8 @@ long address = memory.allocate(lengthMax).address();
     }
 
     private Shard shardOfEncoded(long operation) {
-return engine.shard(HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-}
+        return engine.shard(HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+    }
 
     @Override
     public void close() {

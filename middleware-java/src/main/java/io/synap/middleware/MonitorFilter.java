@@ -42,7 +42,9 @@ public final class MonitorFilter implements Filter {
 
     /** Returns the monitoring state of a request; empty if the request is not recorded. */
     public static Optional<MonitoredRequest> of(ServletRequest request) {
-        return request.getAttribute(ATTRIBUTE) instanceof MonitoredRequest monitored ? Optional.of(monitored) : Optional.empty();
+        return request.getAttribute(ATTRIBUTE) instanceof MonitoredRequest monitored
+                ? Optional.of(monitored)
+                : Optional.empty();
     }
 
     @Override
@@ -64,7 +66,8 @@ public final class MonitorFilter implements Filter {
 
     private @Nullable Watched watch(ServletRequest request, ServletResponse response) {
         if (request.getDispatcherType() != DispatcherType.REQUEST
-                || !(request instanceof HttpServletRequest http && response instanceof HttpServletResponse servletResponse)) {
+                || !(request instanceof HttpServletRequest http
+                        && response instanceof HttpServletResponse servletResponse)) {
             return null;
         }
         MonitoredRequest monitored = monitor.begin(http.getMethod(), http.getRequestURI(), () -> head(http));
@@ -111,13 +114,16 @@ public final class MonitorFilter implements Filter {
         @Override
         public synchronized ServletInputStream getInputStream() throws IOException {
             if (input == null) {
-                input = new CapturingServletInput(super.getInputStream(), monitored.requestBody, response::onClientDisconnect);
+                input = new CapturingServletInput(
+                        super.getInputStream(), monitored.requestBody, response::onClientDisconnect);
             }
             return input;
         }
 
         @Override
-        @SuppressWarnings("JdkObsolete") // Passing the charset by name throws the UnsupportedEncodingException that servlets expect.
+        @SuppressWarnings(
+                "JdkObsolete") // Passing the charset by name throws the UnsupportedEncodingException that servlets
+                               // expect.
         public synchronized BufferedReader getReader() throws IOException {
             if (reader == null) {
                 String charset = Objects.toString(getCharacterEncoding(), "ISO-8859-1");
@@ -183,8 +189,9 @@ public final class MonitorFilter implements Filter {
             boolean isEmpty = contentLength < 0 && read == 0 && getHeader("transfer-encoding") == null;
             monitored.requestBody.end(read, read == contentLength || isEmpty || (input != null && input.hasEnded()));
             int status = response.end(failed, getMethod().equals("HEAD"));
-            String endpoint =
-                    getAttribute(SPRING_PATTERN) instanceof String pattern ? context + servletPath + pattern : mappedEndpoint;
+            String endpoint = getAttribute(SPRING_PATTERN) instanceof String pattern
+                    ? context + servletPath + pattern
+                    : mappedEndpoint;
             return new MonitoredRequest.Outcome(endpoint, status, response::headers);
         }
     }

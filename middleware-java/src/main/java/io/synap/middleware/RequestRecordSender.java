@@ -225,7 +225,8 @@ final class RequestRecordSender {
         if (status / 100 != 2 || !receipt.find()) {
             // A proxy's error response does not reveal whether the server received the batch.
             Failure other = status / 100 == 3 || status / 100 == 4 ? Failure.REFUSED : Failure.UNKNOWN;
-            return fail(text.contains("\"retry_is_safe\":true") ? Failure.RETRY : other, count, responseError(response));
+            return fail(
+                    text.contains("\"retry_is_safe\":true") ? Failure.RETRY : other, count, responseError(response));
         }
         int stored = Integer.parseInt(receipt.group(1));
         synchronized (this) {

@@ -85,7 +85,9 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
 
         @Override
         public Future<Buffer> body() {
-            return super.body().map(wholeBody -> request.requestBody.remainingCapacity() == 0 ? wholeBody : replaceCapture(wholeBody));
+            return super.body()
+                    .map(wholeBody ->
+                            request.requestBody.remainingCapacity() == 0 ? wholeBody : replaceCapture(wholeBody));
         }
 
         /** Replaces the captured bytes, because each call of {@link #body} returns the whole body. */
@@ -147,7 +149,8 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         }
 
         private MonitoredRequest.Outcome outcome() {
-            int status = realResponse.headWritten() ? realResponse.getStatusCode() : MonitoredRequest.CLIENT_CLOSED_REQUEST;
+            int status =
+                    realResponse.headWritten() ? realResponse.getStatusCode() : MonitoredRequest.CLIENT_CLOSED_REQUEST;
             boolean hasBody = !method().name().equals("HEAD") && status != 204 && status != 304;
             long contentLength = request.contentLength();
             boolean isEmpty = contentLength <= 0 && !headers().contains("transfer-encoding") && bytesRead() == 0;

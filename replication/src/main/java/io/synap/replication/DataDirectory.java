@@ -103,7 +103,8 @@ public final class DataDirectory {
             Path missing = nearestExisting(file, files).startsWith(folder) ? file : folder;
             text = "there is no %s.\nCheck the name, %s".formatted(missing, OTHER_FOLDER_HINT);
         } else if (failure instanceof NewerFormatException) {
-            text = "%s.\nStart that version, %s Nothing was changed.".formatted(failure.getMessage(), OTHER_FOLDER_HINT);
+            text = "%s.\nStart that version, %s Nothing was changed."
+                    .formatted(failure.getMessage(), OTHER_FOLDER_HINT);
         } else if (FileErrors.isReadOnly(failure)) {
             text = "%s is on a file system that is mounted read-only.\nMount it writable, %s"
                     .formatted(nearestExisting(file, files), OTHER_FOLDER_HINT);

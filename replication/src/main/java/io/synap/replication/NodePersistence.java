@@ -149,7 +149,8 @@ public final class NodePersistence implements AutoCloseable {
                 clock,
                 random);
         try {
-            return new NodePersistence(directory, options, files, machine, clock, random, lock, outcome, log, historyFiles);
+            return new NodePersistence(
+                    directory, options, files, machine, clock, random, lock, outcome, log, historyFiles);
         } catch (IOException | RuntimeException e) {
             log.close();
             throw e;

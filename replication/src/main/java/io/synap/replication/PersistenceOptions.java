@@ -12,7 +12,11 @@ import io.synap.replication.tiering.HistoryFileStoreOptions;
  *     because it receives again what a crash has lost
  */
 public record PersistenceOptions(
-        WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean isReplica, HistoryFileStoreOptions historyFiles) {
+        WalOptions log,
+        SnapshotOptions snapshots,
+        int loadThreads,
+        boolean isReplica,
+        HistoryFileStoreOptions historyFiles) {
     public PersistenceOptions {
         if (loadThreads < 1) {
             throw new IllegalArgumentException("loadThreads must be positive");

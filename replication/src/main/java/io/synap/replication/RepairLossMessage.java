@@ -14,7 +14,8 @@ final class RepairLossMessage {
         String bytes = "%d bytes of log follow this position".formatted(corruption.bytesBehind());
         return corruption.readable()
                 ? "A repair would lose %s or more, from %s to %s; %s."
-                        .formatted(Plural.of(lost, "operation"),
+                        .formatted(
+                                Plural.of(lost, "operation"),
                                 Instant.ofEpochMilli(corruption.timeFrom()),
                                 Instant.ofEpochMilli(corruption.timeTo()),
                                 bytes)

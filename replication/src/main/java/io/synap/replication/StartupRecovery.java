@@ -157,7 +157,8 @@ final class StartupRecovery {
 
     private WalScanResult replay(StorageManifest manifest, ShardSequenceVector base) throws IOException {
         List<Long> segmentNumbers = WalSegmentNames.list(files, directory);
-        if (manifest.segmentAtLeast() > 0 && (segmentNumbers.isEmpty() || segmentNumbers.getLast() < manifest.segmentAtLeast())) {
+        if (manifest.segmentAtLeast() > 0
+                && (segmentNumbers.isEmpty() || segmentNumbers.getLast() < manifest.segmentAtLeast())) {
             Path missing = WalSegmentNames.path(directory, manifest.segmentAtLeast());
             throw damaged(
                     missing + " is missing, the log's last segment or one before it",
@@ -200,8 +201,7 @@ final class StartupRecovery {
         replayed++;
     }
 
-    private void verifyLog(WalScanResult scan, ShardSequenceVector base, StorageManifest manifest)
-            throws IOException {
+    private void verifyLog(WalScanResult scan, ShardSequenceVector base, StorageManifest manifest) throws IOException {
         if (scan.endState() instanceof WalEndState.Broken broken) {
             throw damaged(
                     broken.corruption().describe() + ", in a part that was already durable",
@@ -254,7 +254,9 @@ final class StartupRecovery {
                 return manifest;
             }
             boolean lostWritesWereInvisible = syncsBeforeReply && !current.beginsAfterLossAt(sequences);
-            cause = lostWritesWereInvisible ? ReplicationHistory.Cause.HARD_STOP : ReplicationHistory.Cause.UNCLEAN_START;
+            cause = lostWritesWereInvisible
+                    ? ReplicationHistory.Cause.HARD_STOP
+                    : ReplicationHistory.Cause.UNCLEAN_START;
         }
         return manifest.branched(ReplicationHistoryId.random(random), sequences, cause, clock.millis());
     }

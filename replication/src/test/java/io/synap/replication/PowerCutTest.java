@@ -121,9 +121,7 @@ final class PowerCutTest {
                     untilDone(() -> {
                         IntegrityReport report =
                                 new DataDirectoryDoctor(files, Clock.systemUTC(), random).repair(directory);
-                        assertThat(report.isDamaged())
-                                .as(report.describe())
-                                .isFalse();
+                        assertThat(report.isDamaged()).as(report.describe()).isFalse();
                     });
                 case 1 -> copy(target, () -> BackupCreator.create(directory, files, target));
                 case 2 -> {

@@ -54,7 +54,8 @@ public final class SessionSpeedMain {
             long plainNanos = timeSets(false);
             long sessionNanos = timeSets(true);
             System.out.printf(
-                    "SET %d ns, with a stamp and in a session %d ns%n", plainNanos / OPERATIONS, sessionNanos / OPERATIONS);
+                    "SET %d ns, with a stamp and in a session %d ns%n",
+                    plainNanos / OPERATIONS, sessionNanos / OPERATIONS);
         }
         long before = usedHeapBytes();
         long accounted = shard.sessions().usedBytes();
@@ -95,7 +96,8 @@ public final class SessionSpeedMain {
     private void set(int value, IdempotencySessionId session, long sequence) {
         RawMemory.putLong(key + KEY_BYTES, value);
         long answeredBelow = Math.max(1, sequence - (long) IN_FLIGHT * sessions);
-        IdempotencyHeader.copy(plainOperation, idempotentOperation, session.high(), session.low(), sequence, answeredBelow, 0);
+        IdempotencyHeader.copy(
+                plainOperation, idempotentOperation, session.high(), session.low(), sequence, answeredBelow, 0);
         apply(idempotentOperation);
     }
 

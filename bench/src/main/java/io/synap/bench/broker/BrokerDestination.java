@@ -20,7 +20,11 @@ public record BrokerDestination(BrokerBenchClient client, int port, String name)
 
     public ConnectionPool connect(int publishers, int consumers, int batch) throws IOException, InterruptedException {
         return ConnectionPool.of(
-                publishers, consumers, batch, () -> client.publisher(port, name), () -> client.consumer(port, name, batch));
+                publishers,
+                consumers,
+                batch,
+                () -> client.publisher(port, name),
+                () -> client.consumer(port, name, batch));
     }
     /** Publishes this many messages. */
     public void fill(long count, int batch) throws IOException, InterruptedException {
@@ -34,7 +38,9 @@ public record BrokerDestination(BrokerBenchClient client, int port, String name)
      */
     public void awaitMessageCount(long expected) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + SETTLE_TIMEOUT.toNanos();
-        for (long actual = client.messageCount(port, name); actual != expected; actual = client.messageCount(port, name)) {
+        for (long actual = client.messageCount(port, name);
+                actual != expected;
+                actual = client.messageCount(port, name)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new MeasurementException("%s has %d messages, expected %d".formatted(name, actual, expected));
             }

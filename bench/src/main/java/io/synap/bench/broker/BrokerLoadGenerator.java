@@ -71,8 +71,8 @@ public final class BrokerLoadGenerator {
      */
     public Outcome run() throws IOException, InterruptedException {
         try (LoadThreads threads = new LoadThreads(plan.publishers() + plan.takers());
-                ConnectionPool pool =
-                        ConnectionPool.of(plan.publishers(), plan.takers(), plan.batch(), publisherFactory, consumerFactory)) {
+                ConnectionPool pool = ConnectionPool.of(
+                        plan.publishers(), plan.takers(), plan.batch(), publisherFactory, consumerFactory)) {
             try {
                 return measure(threads, pool);
             } finally {

@@ -41,7 +41,8 @@ final class EtcdConnection extends KvBenchConnection {
         connection = new BufferedConnection(port);
         connection.out().put(PREFACE);
         writeFrame(SETTINGS, 0, 0, new byte[0]);
-        writeFrame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
+        writeFrame(
+                WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
     }
 
     /** The calls are sequential. */
@@ -117,7 +118,8 @@ final class EtcdConnection extends KvBenchConnection {
     }
 
     private void writeFrame(int type, int flags, int streamId, byte[] payload) {
-        connection.out()
+        connection
+                .out()
                 .putInt(payload.length << 8 | type)
                 .put((byte) flags)
                 .putInt(streamId)

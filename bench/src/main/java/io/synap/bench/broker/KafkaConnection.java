@@ -109,8 +109,7 @@ final class KafkaConnection implements Closeable {
      * @param values supplies values of 64 to 8,191 bytes
      */
     void produce(int count, Supplier<byte[]> values) throws IOException {
-        ByteBuffer out =
-                begin(Api.PRODUCE).putShort(NULL).putShort(ACKS_ALL).putInt((int) TIMEOUT.toMillis());
+        ByteBuffer out = begin(Api.PRODUCE).putShort(NULL).putShort(ACKS_ALL).putInt((int) TIMEOUT.toMillis());
         int start = partition(out).putInt(0).position();
         long now = System.currentTimeMillis();
         // The base offset, the length, the leader's epoch, the format, the checksum, the attributes.
@@ -193,7 +192,8 @@ final class KafkaConnection implements Closeable {
 
     /** Writes the request header: length, API key and version, correlation id and a null client id. */
     private ByteBuffer begin(Api api) {
-        return connection.out()
+        return connection
+                .out()
                 .putInt(0)
                 .putShort(api.key)
                 .putShort(api.version)

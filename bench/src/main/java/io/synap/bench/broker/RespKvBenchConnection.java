@@ -17,7 +17,12 @@ final class RespKvBenchConnection extends KvBenchConnection {
     @Override
     public void set(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            connection.request().begin(3).argument(SET).argument(requests.keyBytes(keys[i])).argument(requests.valueBytes(keys[i]));
+            connection
+                    .request()
+                    .begin(3)
+                    .argument(SET)
+                    .argument(requests.keyBytes(keys[i]))
+                    .argument(requests.valueBytes(keys[i]));
         }
         connection.send();
         for (int i = 0; i < count; i++) {

@@ -21,7 +21,12 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
     }
 
     static void append(BenchRespRequest request, String room, byte[] payload) {
-        request.begin(5).argument("XADD").argument(room).argument("*").argument(FIELD).argument(payload);
+        request.begin(5)
+                .argument("XADD")
+                .argument(room)
+                .argument("*")
+                .argument(FIELD)
+                .argument(payload);
     }
 
     @Override
@@ -64,7 +69,8 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
 
         @Override
         public int take() throws IOException {
-            connection.request()
+            connection
+                    .request()
                     .begin(6)
                     .argument(XRANGE)
                     .argument(room)

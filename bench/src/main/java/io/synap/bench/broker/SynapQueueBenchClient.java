@@ -31,7 +31,11 @@ public final class SynapQueueBenchClient implements BrokerBenchClient {
             request.begin(3).argument("QPUBLISH").argument(queue).argument(payload);
             return 1;
         }
-        request.begin(4 + count).argument("QMPUBLISH").argument(queue).argument("COUNT").argument(Integer.toString(count));
+        request.begin(4 + count)
+                .argument("QMPUBLISH")
+                .argument(queue)
+                .argument("COUNT")
+                .argument(Integer.toString(count));
         for (int i = 0; i < count; i++) {
             request.argument(payload);
         }
@@ -72,7 +76,8 @@ public final class SynapQueueBenchClient implements BrokerBenchClient {
             if (messages <= 0) {
                 return 0;
             }
-            BenchRespRequest ack = connection.request().begin(2 + messages).argument(QACK).argument(queueName);
+            BenchRespRequest ack =
+                    connection.request().begin(2 + messages).argument(QACK).argument(queueName);
             for (int i = 0; i < messages; i++) {
                 readMessage(ack);
             }

@@ -71,7 +71,8 @@ final class BaselineBuildProvider {
         }
         String name = reference.isPresent() ? reference.get() : differsFrom(resolveCommit("HEAD")) ? "HEAD" : "HEAD~1";
         String commit = resolveCommit(name);
-        String displayName = commit.startsWith(name) ? commit.substring(0, 8) : name + " (" + commit.substring(0, 8) + ")";
+        String displayName =
+                commit.startsWith(name) ? commit.substring(0, 8) : name + " (" + commit.substring(0, 8) + ")";
         return new Build(differsFrom(commit) ? getOrBuild(commit, displayName) : home, displayName);
     }
 
@@ -104,7 +105,8 @@ final class BaselineBuildProvider {
                         FileChannel.open(cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock _ = channel.lock()) {
             if (!Files.exists(folder.resolve(BUILD_MARKER_FILE))) {
-                progress.println("building " + displayName + " in " + home.relativize(folder) + "; this takes some minutes");
+                progress.println(
+                        "building " + displayName + " in " + home.relativize(folder) + "; this takes some minutes");
                 progress.flush();
                 build(commit, displayName, folder);
             }

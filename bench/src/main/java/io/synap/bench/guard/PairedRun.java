@@ -60,7 +60,10 @@ final class PairedRun {
     Result compare(MeasurementDurations measurementDurations) throws IOException, InterruptedException {
         warmUp(measurementDurations.warmUpMax());
         Result result = measureWindow(measurementDurations);
-        for (int i = 1; i < WINDOWS_MAX && (result.cpu().isInconclusive() || result.time().isSuspect()); i++) {
+        for (int i = 1;
+                i < WINDOWS_MAX
+                        && (result.cpu().isInconclusive() || result.time().isSuspect());
+                i++) {
             result = measureWindow(measurementDurations);
         }
         return result;

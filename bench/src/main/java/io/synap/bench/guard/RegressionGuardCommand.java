@@ -65,13 +65,16 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             names = "--families",
             split = ",",
             paramLabel = "NAME",
-            description = "The workloads to measure: any of kv, queue, stream, pubsub, http, ws, logs, persistence, cluster.")
+            description =
+                    "The workloads to measure: any of kv, queue, stream, pubsub, http, ws, logs, persistence, cluster.")
     private List<String> names = List.of();
 
     @Option(
             names = "--runs",
             defaultValue = "3",
-            description = "The maximum number of runs for a workload with a suspected regression; an odd number (default: ${DEFAULT-VALUE}).")
+            description =
+                    "The maximum number of runs for a workload with a suspected regression; an odd number (default:"
+                            + " ${DEFAULT-VALUE}).")
     private int runs;
 
     @Option(
@@ -275,8 +278,9 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             }
             progress().println("run " + run + ": " + String.join(", ", undecided));
             progress().flush();
-            Map<String, RegressionTrialResult> results = trial.run(
-                    workloads.stream().filter(each -> undecided.contains(each.name())).toList());
+            Map<String, RegressionTrialResult> results = trial.run(workloads.stream()
+                    .filter(each -> undecided.contains(each.name()))
+                    .toList());
             verdicts.replaceAll(each -> Optional.ofNullable(results.get(each.family()))
                     .map(each::with)
                     .orElse(each));

@@ -137,7 +137,10 @@ record RegressionReport(
 
     private static String factors(
             List<PairedRun.Result> results, Function<PairedRun.Result, CostRatioEstimate> measure) {
-        return results.stream().map(measure).map(RegressionReport::formatEstimate).collect(Collectors.joining(", "));
+        return results.stream()
+                .map(measure)
+                .map(RegressionReport::formatEstimate)
+                .collect(Collectors.joining(", "));
     }
 
     private static String number(double value) {

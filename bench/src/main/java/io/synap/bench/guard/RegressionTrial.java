@@ -37,7 +37,12 @@ final class RegressionTrial {
      * @param settings for both builds, as {@code path=value}
      * @param rivals the names of the other servers that are measured
      */
-    record Plan(Path before, Path now, List<String> settings, MeasurementDurations measurementDurations, Set<String> rivals) {}
+    record Plan(
+            Path before,
+            Path now,
+            List<String> settings,
+            MeasurementDurations measurementDurations,
+            Set<String> rivals) {}
 
     /** A failure of the reference build, which does not count against the current build. */
     private static final class OtherBuildException extends IOException {
@@ -88,8 +93,8 @@ final class RegressionTrial {
             throws InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).withShutdownHook()) {
             Running now = launch(children, setup.source(children, plan.now(), plan.settings()), setup);
-            Running before =
-                    onReferenceBuild(() -> launch(children, setup.source(children, plan.before(), plan.settings()), setup));
+            Running before = onReferenceBuild(
+                    () -> launch(children, setup.source(children, plan.before(), plan.settings()), setup));
             var _ = now.ready();
             var _ = onReferenceBuild(before::ready);
             for (RegressionWorkload workload : workloads) {
@@ -145,12 +150,13 @@ final class RegressionTrial {
             throws IOException, InterruptedException {
         MeasurementDurations measurementDurations = plan.measurementDurations().times(workload.timeFactor());
         try (FixedWorkLoadGenerator currentLoad = workload.load().open(now.server());
-                FixedWorkLoadGenerator referenceLoad = onReferenceBuild(() -> workload.load().open(before.server()))) {
+                FixedWorkLoadGenerator referenceLoad =
+                        onReferenceBuild(() -> workload.load().open(before.server()))) {
             PairedRun.Side side = new PairedRun.Side(currentLoad.slice(), now.cpu()::read);
             // The reference build is sampled first, so a kernel without thread CPU times does not count against the
             // current build.
-            PairedRun.Side other =
-                    new PairedRun.Side(() -> onReferenceBuild(referenceLoad.slice()::run), () -> onReferenceBuild(before.cpu()::read));
+            PairedRun.Side other = new PairedRun.Side(
+                    () -> onReferenceBuild(referenceLoad.slice()::run), () -> onReferenceBuild(before.cpu()::read));
             PairedRun.Result builds = new PairedRun(other, side, System::nanoTime).compare(measurementDurations);
             Map<String, CostRatioEstimate> rivals = new TreeMap<>();
             for (RegressionWorkload.BaselinePeer peer : workload.rivals()) {
@@ -179,12 +185,15 @@ final class RegressionTrial {
                     .ready();
             try (BenchServer server = running.server();
                     FixedWorkLoadGenerator load = peer.load().open(server)) {
-                PairedRun pairedRun =
-                        new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), synapSide, System::nanoTime);
-                return Optional.of(pairedRun.measureWindow(plan.measurementDurations().forPeers()).cpu());
+                PairedRun pairedRun = new PairedRun(
+                        new PairedRun.Side(load.slice(), running.cpu()::read), synapSide, System::nanoTime);
+                return Optional.of(pairedRun
+                        .measureWindow(plan.measurementDurations().forPeers())
+                        .cpu());
             }
         } catch (IOException | RuntimeException e) {
-            progress.println("  " + workload.name() + " was not measured beside " + peer.name() + ": " + e.getMessage());
+            progress.println(
+                    "  " + workload.name() + " was not measured beside " + peer.name() + ": " + e.getMessage());
             return Optional.empty();
         }
     }

@@ -85,8 +85,9 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         Map<String, List<Double>> ratiosByPeer = new TreeMap<>();
         for (RegressionTrialResult.Measured run : measured()) {
             run.rivals()
-                    .forEach((name, ratio) ->
-                            ratiosByPeer.computeIfAbsent(name, _ -> new ArrayList<>()).add(ratio.factor()));
+                    .forEach((name, ratio) -> ratiosByPeer
+                            .computeIfAbsent(name, _ -> new ArrayList<>())
+                            .add(ratio.factor()));
         }
         Map<String, Double> medians = new TreeMap<>();
         ratiosByPeer.forEach((name, ratios) ->
@@ -123,7 +124,8 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
 
     private RegressionSeverity majoritySeverity(Measure measure) {
         // A warning-only metric triggers no reruns, so a majority of the existing runs decides.
-        int votesNeeded = measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
+        int votesNeeded =
+                measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
         RegressionSeverity majorityVote = estimates(measure).stream()
                 .map(CostRatioEstimate::severity)
                 .sorted(Comparator.reverseOrder())

@@ -99,7 +99,8 @@ public final class BenchSampleCollector {
     private BenchmarkMetric metric(String fullId, String targetId, String peer, BenchSamples peerSamples) {
         PerformanceTarget target = PerformanceTargets.of(targetId);
         BenchSamples synapSamples = series(SynapLauncher.NAME);
-        return new BenchmarkMetric(fullId, title, unit, metricDirection, target, guarded, synapSamples, peer, peerSamples);
+        return new BenchmarkMetric(
+                fullId, title, unit, metricDirection, target, guarded, synapSamples, peer, peerSamples);
     }
 
     private BenchSamples series(String server) {

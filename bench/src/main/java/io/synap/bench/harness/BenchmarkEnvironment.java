@@ -75,7 +75,8 @@ public final class BenchmarkEnvironment {
     }
 
     /** Runs the scenario, and returns its results with the resource footprints of its servers. */
-    public BenchScenarioResult measure(String name, BenchmarkScenario benchmarkScenario) throws IOException, InterruptedException {
+    public BenchScenarioResult measure(String name, BenchmarkScenario benchmarkScenario)
+            throws IOException, InterruptedException {
         try {
             benchmarkScenario.measure(this);
         } catch (RowSkippedException e) {
@@ -124,7 +125,9 @@ public final class BenchmarkEnvironment {
 
     /** The duration of a server's unmeasured warm-up load. */
     public Duration warmUp(BenchServerProvider serverProvider) {
-        return settings.quick() ? Collections.min(List.of(QUICK_WARM_UP, serverProvider.warmUp())) : serverProvider.warmUp();
+        return settings.quick()
+                ? Collections.min(List.of(QUICK_WARM_UP, serverProvider.warmUp()))
+                : serverProvider.warmUp();
     }
 
     /** Returns the server providers: Synap first, then the peers. */
@@ -244,8 +247,8 @@ public final class BenchmarkEnvironment {
                 targets.stream()
                         .map(BenchmarkTarget::source)
                         .distinct()
-                        .filter(serverProvider ->
-                                started.stream().noneMatch(each -> each.serverProvider().equals(serverProvider)))
+                        .filter(serverProvider -> started.stream()
+                                .noneMatch(each -> each.serverProvider().equals(serverProvider)))
                         .toList(),
                 persistence);
     }

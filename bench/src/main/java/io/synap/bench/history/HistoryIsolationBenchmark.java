@@ -107,7 +107,9 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         double cpu = watch.costPerOperation(requests).serverMicros();
         double p99 = latency.getValueAtPercentile(99) / 1e6;
         env.synapMetric(ID + id + ".p50", "GET " + title + ", p50", "ms").add(latency.getValueAtPercentile(50) / 1e6);
-        env.synapMetric(ID + id + ".p99", "GET " + title + ", p99", "ms").unguarded().add(p99);
+        env.synapMetric(ID + id + ".p99", "GET " + title + ", p99", "ms")
+                .unguarded()
+                .add(p99);
         env.synapMetric(ID + id + ".cpu", "GET " + title, "µs CPU/op").add(cpu);
         env.printProgress("GET %s: p99 %.2f ms, %.2f µs CPU", title, p99, cpu);
         return p99;
@@ -173,8 +175,8 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
      * Returns the GET p99 while history reads hang. The readers start at different timestamps in the first half of the
      * room, so they open different files.
      */
-    private static double p99DuringHungReads(BenchmarkEnvironment env, BenchServer server, long firstMillis, long lastMillis)
-            throws IOException {
+    private static double p99DuringHungReads(
+            BenchmarkEnvironment env, BenchServer server, long firstMillis, long lastMillis) throws IOException {
         List<BenchRespClient> readers = new ArrayList<>();
         try {
             for (int i = 0; i < HUNG_READERS; i++) {

@@ -84,8 +84,8 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
             }
             for (int round = 0; round < env.rounds(); round++) {
                 for (Work work : workloads) {
-                    for (List<SocketChannel> connections :
-                            env.inRoundOrder(round, List.of(singleLoopConnections, allConnections), _ -> server.name())) {
+                    for (List<SocketChannel> connections : env.inRoundOrder(
+                            round, List.of(singleLoopConnections, allConnections), _ -> server.name())) {
                         measureSlice(env, server, work, connections);
                     }
                 }
@@ -98,7 +98,8 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         env.stopAll();
     }
 
-    private static void measureSlice(BenchmarkEnvironment env, BenchServer server, Work work, List<SocketChannel> connections)
+    private static void measureSlice(
+            BenchmarkEnvironment env, BenchServer server, Work work, List<SocketChannel> connections)
             throws IOException, InterruptedException {
         int activeLoops = connections.size() / CONNECTIONS_PER_LOOP;
         ThreadCpuSampler threads = new ThreadCpuSampler(List.of(Path.of("/proc/" + server.pid())));
@@ -109,13 +110,19 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         var _ = threads.read();
         List<Long> cpuNanosPerLoop = threads.lastIntervalNanos(LOOP_THREAD);
         long loopNanos = cpuNanosPerLoop.stream().mapToLong(each -> each).sum();
-        if (cpuNanosPerLoop.stream().filter(each -> each > loopNanos / (4L * activeLoops)).count() != activeLoops) {
-            throw new MeasurementException("the load has not reached " + activeLoops + " event loops: " + cpuNanosPerLoop);
+        if (cpuNanosPerLoop.stream()
+                        .filter(each -> each > loopNanos / (4L * activeLoops))
+                        .count()
+                != activeLoops) {
+            throw new MeasurementException(
+                    "the load has not reached " + activeLoops + " event loops: " + cpuNanosPerLoop);
         }
         String id = "scaling.loops." + work.id() + "." + activeLoops;
         String title = work.title() + ", " + activeLoops + (activeLoops == 1 ? " loop" : " loops");
         env.synapMetric(id + ".throughput", title, "op/s").unguarded().add(operations * 1e9 / nanos);
-        env.synapMetric(id + ".cpu", title + ", event loops", "ns CPU/op").unguarded().add(loopNanos / operations);
+        env.synapMetric(id + ".cpu", title + ", event loops", "ns CPU/op")
+                .unguarded()
+                .add(loopNanos / operations);
         if (!work.id().equals("get")) {
             long logNanos = threads.lastIntervalNanos(LOG_THREAD).stream()
                     .mapToLong(each -> each)

@@ -76,7 +76,9 @@ final class ByteStreamVerifier {
 
     private void handleMismatch(ByteBuffer in) {
         int partial = position % itemBytes;
-        if (partial >= serverPing.length || !matchesPingPrefix(partial) || in.get(in.position()) != serverPing[partial]) {
+        if (partial >= serverPing.length
+                || !matchesPingPrefix(partial)
+                || in.get(in.position()) != serverPing[partial]) {
             throw unexpected(in);
         }
         // Rewinds over the ping's prefix, which matched the start of an item: NATS PING and PONG begin with the same

@@ -66,7 +66,8 @@ public final class FanoutLoadGenerator {
 
     /** Runs the load; may be called once. */
     public Outcome run() throws IOException, InterruptedException {
-        PubSubBenchTraffic benchTraffic = new PubSubBenchTraffic(benchProtocol, plan.benchTopology(), plan.pipeline(), plan.subscribers());
+        PubSubBenchTraffic benchTraffic =
+                new PubSubBenchTraffic(benchProtocol, plan.benchTopology(), plan.pipeline(), plan.subscribers());
         try (LoadThreads threads = new LoadThreads(2);
                 FanoutLoadSubscribers loadSubscribers = new FanoutLoadSubscribers(benchTraffic)) {
             for (int i = 0; i < plan.subscribers(); i++) {
@@ -105,7 +106,8 @@ public final class FanoutLoadGenerator {
     }
 
     /** Publishes one batch at a time and reads its replies. Pauses while the slowest subscriber lags too far. */
-    private void publish(PubSubConnection publisher, PubSubBenchTraffic benchTraffic, FanoutLoadSubscribers loadSubscribers)
+    private void publish(
+            PubSubConnection publisher, PubSubBenchTraffic benchTraffic, FanoutLoadSubscribers loadSubscribers)
             throws IOException {
         byte[] all = benchTraffic.requests();
         ByteBuffer requests = ByteBuffer.allocateDirect(all.length).put(all);

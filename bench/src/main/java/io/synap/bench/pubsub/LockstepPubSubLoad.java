@@ -19,7 +19,8 @@ public final class LockstepPubSubLoad implements AutoCloseable {
     private long batches;
     private final List<PubSubConnection> subscribers = new ArrayList<>();
 
-    public LockstepPubSubLoad(PubSubBenchProtocol benchProtocol, int port, int fanout, int pipeline) throws IOException {
+    public LockstepPubSubLoad(PubSubBenchProtocol benchProtocol, int port, int fanout, int pipeline)
+            throws IOException {
         benchTraffic = new PubSubBenchTraffic(benchProtocol, PubSubBenchTopology.oneChannel(), pipeline, fanout);
         requests = benchTraffic.requests();
         for (int i = 0; i < fanout; i++) {

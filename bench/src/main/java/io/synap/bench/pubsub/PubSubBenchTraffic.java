@@ -9,7 +9,8 @@ import java.nio.charset.StandardCharsets;
  * The pre-encoded traffic of one measurement: request batches that cover every channel, and the expected replies and
  * pushes. Immutable.
  */
-record PubSubBenchTraffic(PubSubBenchProtocol benchProtocol, PubSubBenchTopology benchTopology, int pipeline, int receivers) {
+record PubSubBenchTraffic(
+        PubSubBenchProtocol benchProtocol, PubSubBenchTopology benchTopology, int pipeline, int receivers) {
     private static final String PAYLOAD = new String(BenchmarkPayload.copy(), StandardCharsets.US_ASCII);
 
     /** Each batch has {@code pipeline} messages, and each message reaches {@code receivers} subscribers. */
@@ -35,7 +36,8 @@ record PubSubBenchTraffic(PubSubBenchProtocol benchProtocol, PubSubBenchTopology
         for (int batch = 0; batch < batches(); batch++) {
             for (int i = 0; i < pipeline; i++) {
                 int channel = (batch * pipeline + i) % benchTopology.channels().size();
-                encoded.writeBytes(benchProtocol.publish(benchTopology.channels().get(channel), PAYLOAD));
+                encoded.writeBytes(
+                        benchProtocol.publish(benchTopology.channels().get(channel), PAYLOAD));
             }
             encoded.writeBytes(benchProtocol.batchEnd());
         }

@@ -23,8 +23,9 @@ public final class RespPubSubProtocol implements PubSubBenchProtocol {
         List<String> names = benchTopology.subscriptions();
         for (int from = 0; from < names.size(); from += SUBSCRIBE_BATCH) {
             List<String> batch = names.subList(from, Math.min(from + SUBSCRIBE_BATCH, names.size()));
-            BenchRespRequest command =
-                    new BenchRespRequest().begin(batch.size() + 1).argument(benchTopology.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
+            BenchRespRequest command = new BenchRespRequest()
+                    .begin(batch.size() + 1)
+                    .argument(benchTopology.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
             batch.forEach(command::argument);
             connection.send(command.toArray());
             for (int line = 0; line < batch.size() * CONFIRMATION_LINES; line++) {

@@ -23,8 +23,8 @@ record BenchResultTable(int textColumns, List<String> header, List<List<String>>
         List<List<String>> lines = new ArrayList<>();
         for (LineChartData.Line line : chartData.lines()) {
             line.points()
-                    .forEach(point -> lines.add(
-                            List.of(line.server(), NumberFormatter.format(point.x()), NumberFormatter.format(point.y()))));
+                    .forEach(point -> lines.add(List.of(
+                            line.server(), NumberFormatter.format(point.x()), NumberFormatter.format(point.y()))));
         }
         return new BenchResultTable(
                 1, List.of("server", chartData.x().label(), chartData.y().label()), lines);

@@ -19,7 +19,8 @@ record ChartAxisScale(List<Double> marks, boolean logarithmic) {
         double min = values.getCount() == 0 ? 1 : values.getMin();
         double max = values.getCount() == 0 ? 1 : values.getMax();
         return new ChartAxisScale(
-                logarithmic ? logarithmicTicks(min, max) : linearTicks(Math.min(0, min), Math.max(0, max)), logarithmic);
+                logarithmic ? logarithmicTicks(min, max) : linearTicks(Math.min(0, min), Math.max(0, max)),
+                logarithmic);
     }
 
     /** Returns ticks at powers of ten, and for a short range also at 2 and 5 times each power. */

@@ -61,7 +61,8 @@ final class HtmlResultsWriter {
             html.append("<p class=\"note\"><code>%s</code> on %s.</p>\n"
                     .formatted(escape(run.command()), escape(run.machine().line())));
             switch (row) {
-                case BenchScenarioResult.Measured measured -> appendMeasured(html, BenchResultColumns.of(results), measured);
+                case BenchScenarioResult.Measured measured ->
+                    appendMeasured(html, BenchResultColumns.of(results), measured);
                 case BenchScenarioResult.Skipped skipped ->
                     html.append("<p class=\"note\">Skipped: ")
                             .append(escape(skipped.reason()))
@@ -77,7 +78,8 @@ final class HtmlResultsWriter {
                 .append("</ul></details>\n");
     }
 
-    private static void appendMeasured(StringBuilder html, BenchResultColumns columns, BenchScenarioResult.Measured row) {
+    private static void appendMeasured(
+            StringBuilder html, BenchResultColumns columns, BenchScenarioResult.Measured row) {
         appendTable(html, columns.pageTable(row.figures()));
         row.notes()
                 .forEach(note ->

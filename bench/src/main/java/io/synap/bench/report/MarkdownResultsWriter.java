@@ -86,7 +86,8 @@ public final class MarkdownResultsWriter {
                 charts.put(file(chartFile, row.row()), SvgBarChart.render(results.only(row)));
             }
         }
-        results.curves().forEach(chartData -> charts.put(file(chartFile, chartData.id()), SvgLineChart.render(chartData)));
+        results.curves()
+                .forEach(chartData -> charts.put(file(chartFile, chartData.id()), SvgLineChart.render(chartData)));
         return charts;
     }
 

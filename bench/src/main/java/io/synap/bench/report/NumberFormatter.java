@@ -54,7 +54,9 @@ final class NumberFormatter {
         double magnitude = Math.abs(value);
         return magnitude >= 1e9
                 ? plain(value / 1e9) + " G"
-                : magnitude >= 1e6 ? plain(value / 1e6) + " M" : magnitude >= 1e3 ? plain(value / 1e3) + " k" : plain(value);
+                : magnitude >= 1e6
+                        ? plain(value / 1e6) + " M"
+                        : magnitude >= 1e3 ? plain(value / 1e3) + " k" : plain(value);
     }
 
     private static String plain(double value) {

@@ -26,6 +26,9 @@ public record ResourceFootprint(
                         pauses.totalMillis + other.pauses.totalMillis,
                         Math.max(pauses.longestMillis, other.pauses.longestMillis));
         return new ResourceFootprint(
-                server, Math.max(residentBytesMax, other.residentBytesMax), Math.max(diskBytes, other.diskBytes), mergedPauses);
+                server,
+                Math.max(residentBytesMax, other.residentBytesMax),
+                Math.max(diskBytes, other.diskBytes),
+                mergedPauses);
     }
 }

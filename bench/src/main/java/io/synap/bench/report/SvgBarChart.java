@@ -100,7 +100,10 @@ public final class SvgBarChart {
         }
         double largest = Math.max(
                 1,
-                metrics.stream().mapToDouble(metric -> errorBarEnd(metric, 1)).max().orElse(1));
+                metrics.stream()
+                        .mapToDouble(metric -> errorBarEnd(metric, 1))
+                        .max()
+                        .orElse(1));
         double scale = BAR_WIDTH_MAX / largest;
         append(svg, "  <text class=\"title\" x=\"%d\" y=\"%d\">%s</text>\n", MARGIN, top + 28, escape(title));
         int y = top + PANEL_HEAD;

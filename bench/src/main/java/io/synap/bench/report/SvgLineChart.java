@@ -51,8 +51,9 @@ final class SvgLineChart {
 
     private SvgLineChart(LineChartData chartData) {
         this.chartData = chartData;
-        List<LineChartData.Point> points =
-                chartData.lines().stream().flatMap(line -> visiblePoints(line).stream()).toList();
+        List<LineChartData.Point> points = chartData.lines().stream()
+                .flatMap(line -> visiblePoints(line).stream())
+                .toList();
         xScale = ChartAxisScale.of(
                 points.stream().mapToDouble(LineChartData.Point::x).summaryStatistics(),
                 chartData.x().logarithmic());

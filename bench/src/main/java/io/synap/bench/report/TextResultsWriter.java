@@ -25,7 +25,9 @@ public final class TextResultsWriter {
                             .forEach(note -> text.append(GAP + GAP).append(note).append('\n'));
                     for (LineChartData chartData : measured.curves()) {
                         if (!chartData.x().equals(LineChartData.TIME)) {
-                            table(text.append(GAP).append(chartData.title()).append('\n'), BenchResultTable.of(chartData));
+                            table(
+                                    text.append(GAP).append(chartData.title()).append('\n'),
+                                    BenchResultTable.of(chartData));
                         }
                     }
                     table(text, BenchResultTable.of(measured.footprints()));

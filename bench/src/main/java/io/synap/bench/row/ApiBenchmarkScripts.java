@@ -186,7 +186,8 @@ public final class ApiBenchmarkScripts {
         CpuStopwatch watch = run.stopwatch();
         var _ = upload(run, project, dissimilarLines(patterns));
         double cpu = watch.costPerOperation(patterns).serverMicros();
-        long minedPatterns = api.get(project + "/streaming/stats").path("patterns").asLong();
+        long minedPatterns =
+                api.get(project + "/streaming/stats").path("patterns").asLong();
         ApiBenchmarkContext.require(
                 minedPatterns > patterns / 2, patterns + " different lines have only " + minedPatterns + " patterns");
         run.add("lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
@@ -195,11 +196,13 @@ public final class ApiBenchmarkScripts {
                 "heap per pattern",
                 "bytes",
                 run.server().metric("synap_logs_worker_memory_bytes") / minedPatterns);
-        run.timeGet("lists.patterns", "a page of " + formatCount(patterns) + " patterns", project + "/patterns", "/data/0");
+        run.timeGet(
+                "lists.patterns", "a page of " + formatCount(patterns) + " patterns", project + "/patterns", "/data/0");
 
         int projects = run.count(PROJECTS);
         run.inParallel(projects, number -> api.post(run.createProject("p" + number) + "/logs", "order 17 is paid"));
-        run.timeGet("lists.projects", "a page of " + formatCount(projects) + " projects", "/api/v1/projects", "/data/0");
+        run.timeGet(
+                "lists.projects", "a page of " + formatCount(projects) + " projects", "/api/v1/projects", "/data/0");
     }
 
     private static String dissimilarLines(int lines) {

@@ -93,7 +93,8 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
         }
         for (int round = 0; round < env.rounds(); round++) {
             for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(round, compared)) {
-                recordOutcome(env, target.name(), runLoad(env, target, env.settings().steady()));
+                recordOutcome(
+                        env, target.name(), runLoad(env, target, env.settings().steady()));
             }
         }
         if (spec.equals(Spec.SET)) {
@@ -136,8 +137,8 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
             throws IOException, InterruptedException {
         BrokerDestination destination = destination(env, target);
         long backlogMax = 8L * spec.batch() * Math.max(publishers, spec.takers());
-        BrokerLoadGenerator.Plan plan =
-                new BrokerLoadGenerator.Plan(publishers, spec.takers(), spec.batch(), backlogMax, CONNECTION_WARM_UP, measured);
+        BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(
+                publishers, spec.takers(), spec.batch(), backlogMax, CONNECTION_WARM_UP, measured);
         BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(
                         plan,
                         () -> destination.client().publisher(destination.port(), destination.name()),

@@ -64,8 +64,8 @@ public final class ClientLibraryBenchmark implements BenchmarkScenario {
                     recordCost(env, library, writes ? "set" : "get", outcome);
                 }
             }
-            double sequentialMicros =
-                    new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver).medianSequentialMicros(SINGLE_CALLS);
+            double sequentialMicros = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver)
+                    .medianSequentialMicros(SINGLE_CALLS);
             if (isRecorded) {
                 env.versusPeers(PREFIX + "single.time", "GET, sequential", "µs").add(library.name(), sequentialMicros);
                 env.printProgress("%-16s one by one %.1f µs", library.name(), sequentialMicros);

@@ -37,7 +37,8 @@ public final class ClusterFanoutBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled(TcpSocketStats.PROGRAM);
         env.assume(
-                ProcFsReader.openFilesMax() > FOLLOWER_SUBSCRIBERS + 1_000, "it needs more than 6,000 open files (ulimit -n)");
+                ProcFsReader.openFilesMax() > FOLLOWER_SUBSCRIBERS + 1_000,
+                "it needs more than 6,000 open files (ulimit -n)");
         BenchServer leader = env.startSynap(BenchPersistenceMode.EVERYSEC);
         try (BenchRespClient client = leader.connect()) {
             RoomFanoutLoad.Appender appender = data -> client.text("XADD", ROOM, "*", "data", data);
@@ -65,7 +66,8 @@ public final class ClusterFanoutBenchmark implements BenchmarkScenario {
         }
     }
 
-    private static void measureDeliveryCpu(BenchmarkEnvironment env, BenchServer leader, RoomFanoutLoad.Appender appender)
+    private static void measureDeliveryCpu(
+            BenchmarkEnvironment env, BenchServer leader, RoomFanoutLoad.Appender appender)
             throws IOException, InterruptedException {
         int count = (int) env.settings().count(CLUSTER_SUBSCRIBERS);
         ServerCpuClock leaderCpu = withoutJit(List.of(leader));
@@ -73,7 +75,10 @@ public final class ClusterFanoutBenchmark implements BenchmarkScenario {
         try (RoomFanoutLoad load = load(leader.members())) {
             load.connect(count, PATH);
             requireComplete(load.measure(
-                    EVENTS_PER_SECOND, Duration.ofSeconds(env.settings().count(WARM_UP_SECONDS)), appender, clusterCpu));
+                    EVENTS_PER_SECOND,
+                    Duration.ofSeconds(env.settings().count(WARM_UP_SECONDS)),
+                    appender,
+                    clusterCpu));
             for (int round = 0; round < env.rounds(); round++) {
                 CpuStopwatch watch = new CpuStopwatch(leaderCpu);
                 RoomFanoutLoad.Outcome outcome =

@@ -128,8 +128,12 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         double admittedRate = (admitted.sum() - admittedBefore) / seconds;
         String id = "cluster.quota." + protocol.name().toLowerCase(Locale.ROOT) + "." + spread.name();
         String title = protocol.title + ", " + spread.name() + " load";
-        env.synapMetric(id + ".offered", title + ", offered", "op/s").unguarded().add(offeredRate);
-        env.synapMetric(id + ".admitted", title + ", admitted", "op/s").unguarded().add(admittedRate);
+        env.synapMetric(id + ".offered", title + ", offered", "op/s")
+                .unguarded()
+                .add(offeredRate);
+        env.synapMetric(id + ".admitted", title + ", admitted", "op/s")
+                .unguarded()
+                .add(admittedRate);
         env.printProgress("%s: %,.0f of %,.0f/s", title, admittedRate, offeredRate);
     }
 

@@ -60,8 +60,8 @@ public record FanoutBenchmark(
             BenchmarkEnvironment env, BenchmarkTarget<PubSubBenchProtocol> target, Duration measured)
             throws IOException, InterruptedException {
         BenchServer server = env.server(target);
-        FanoutLoadGenerator.Plan plan =
-                new FanoutLoadGenerator.Plan(benchTopology, subscribers, PIPELINE, LAG_BYTES_MAX, CONNECTION_WARM_UP, measured);
+        FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
+                benchTopology, subscribers, PIPELINE, LAG_BYTES_MAX, CONNECTION_WARM_UP, measured);
         return new FanoutLoadGenerator(plan, target.client(), server.port(), server::cpuMicros).run();
     }
 }

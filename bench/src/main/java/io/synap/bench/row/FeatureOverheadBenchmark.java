@@ -138,7 +138,8 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
         });
     }
 
-    private double cpuMicros(BenchmarkEnvironment env, BenchServer server, List<String> clientOptions, boolean isFirstRun)
+    private double cpuMicros(
+            BenchmarkEnvironment env, BenchServer server, List<String> clientOptions, boolean isFirstRun)
             throws IOException, InterruptedException {
         int clients = env.settings().clients();
         if (programs.contains(WRK)) {

@@ -35,7 +35,8 @@ public final class FullSyncBenchmark implements BenchmarkScenario {
         BenchSampleCollector transfer =
                 env.synapMetric("replica.sync.transfer", "transfer", "MB/s").unguarded();
         for (BenchServerProvider serverProvider : env.providersInRoundOrder(0)) {
-            BenchServer primary = ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
+            BenchServer primary =
+                    ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
             ClosedLoopGenerator.load(primary.port(), 0, settings.keys(), LOAD_CONNECTIONS);
             OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
                     primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());

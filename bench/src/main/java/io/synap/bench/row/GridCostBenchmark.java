@@ -82,7 +82,12 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         if (countLoadedClasses(log, "io.synap.") == 0) {
             throw new MeasurementException("the JVM has not logged the classes that it loaded");
         }
-        add(env, "single.classes", "Hazelcast classes, single server", "classes", countLoadedClasses(log, "com.hazelcast."));
+        add(
+                env,
+                "single.classes",
+                "Hazelcast classes, single server",
+                "classes",
+                countLoadedClasses(log, "com.hazelcast."));
     }
 
     private static double countLoadedClasses(Path log, String prefix) throws IOException {

@@ -41,8 +41,9 @@ public final class HttpBenchmark implements BenchmarkScenario {
         var _ = KeyRequest.HTTP_GET.run(env, synap, run.multipliedBy(2));
         for (int round = 0; round < env.rounds(); round++) {
             for (BenchServer server : env.inRoundOrder(round, servers)) {
-                double cpu =
-                        server.equals(synap) ? sample(env, synap, KeyRequest.HTTP_GET, run) : respCpuMicros(env, server);
+                double cpu = server.equals(synap)
+                        ? sample(env, synap, KeyRequest.HTTP_GET, run)
+                        : respCpuMicros(env, server);
                 env.versusRedis(HTTP_VS_RESP_METRIC, "HTTP GET beside the peer's own GET", "µs CPU/req")
                         .add(server.name(), cpu);
                 if (server.equals(synap)) {

@@ -97,7 +97,12 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
                 add(env, cost, "" + count, count == 1 ? "single server" : count + " nodes", measuredCost(cost, count));
             }
             add(env, cost, measured + ".predicted", measured + " nodes, predicted", extrapolate(cost, 2, GROUPS));
-            add(env, cost, projectedNodes + ".predicted", projectedNodes + " nodes, predicted", extrapolate(cost, GROUPS, PROJECTED_GROUPS));
+            add(
+                    env,
+                    cost,
+                    projectedNodes + ".predicted",
+                    projectedNodes + " nodes, predicted",
+                    extrapolate(cost, GROUPS, PROJECTED_GROUPS));
             env.addChart(curve(cost));
         }
         env.note(
@@ -128,7 +133,8 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         try (SynapClient client =
                 SynapClient.connect("127.0.0.1:" + nodes.getFirst().httpPort())) {
             SynapClient adminClient = client.within(COMMAND_TIMEOUT);
-            adminClient.command("cluster.add_group", Arguments.none().text("nodes", list))
+            adminClient
+                    .command("cluster.add_group", Arguments.none().text("nodes", list))
                     .thenCompose(_ -> adminClient.command(
                             "cluster.move",
                             Arguments.none().integer("shard", group).integer("group", group)))
@@ -167,7 +173,8 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
      * are not counted.
      */
     private void publish() throws IOException, InterruptedException {
-        try (BenchRespClient client = RestartableSynapNode.awaitLeader(nodes.subList(0, Math.min(MEMBERS, nodes.size())))
+        try (BenchRespClient client = RestartableSynapNode.awaitLeader(
+                        nodes.subList(0, Math.min(MEMBERS, nodes.size())))
                 .server()
                 .connect()) {
             for (int i = 0; i < MESSAGES; i++) {
@@ -183,7 +190,10 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
      */
     private double extrapolate(Cost cost, int measuredGroups, int groups) {
         double singleGroupCost = measuredCost(cost, MEMBERS);
-        return singleGroupCost + (measuredCost(cost, measuredGroups * MEMBERS) - singleGroupCost) / (measuredGroups - 1) * (groups - 1);
+        return singleGroupCost
+                + (measuredCost(cost, measuredGroups * MEMBERS) - singleGroupCost)
+                        / (measuredGroups - 1)
+                        * (groups - 1);
     }
 
     private double measuredCost(Cost cost, int count) {

@@ -87,7 +87,8 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
         env.printProgress("%-5s loaded %,d keys in %.1f s", server.name(), keys, seconds);
     }
 
-    private static void runMixedLoad(BenchmarkEnvironment env, BenchServer server) throws IOException, InterruptedException {
+    private static void runMixedLoad(BenchmarkEnvironment env, BenchServer server)
+            throws IOException, InterruptedException {
         long start = System.nanoTime();
         long done = ClosedLoopGenerator.runMixed(
                 server.port(),
@@ -113,7 +114,8 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
     }
 
     /** Records a quantile of the pause times, or 0 if there were no pauses. */
-    private static void recordPauseQuantile(BenchmarkEnvironment env, String id, String title, List<Double> pauseMillis, double quantile) {
+    private static void recordPauseQuantile(
+            BenchmarkEnvironment env, String id, String title, List<Double> pauseMillis, double quantile) {
         double millis = new BenchSamples(pauseMillis).quantile(quantile).orElse(0);
         env.versusRedis(id, title, "ms").unguarded().add(millis);
     }

@@ -172,7 +172,8 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
                 .map(side -> new LineChartData.Line(
                         side.name(),
                         side.steps().values().stream()
-                                .map(step -> new LineChartData.Point(step.medianThroughput(), each.millis(step.nanos())))
+                                .map(step ->
+                                        new LineChartData.Point(step.medianThroughput(), each.millis(step.nanos())))
                                 .toList()))
                 .toList();
         return new LineChartData(

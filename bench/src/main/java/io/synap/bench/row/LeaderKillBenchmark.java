@@ -89,7 +89,9 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
         if (totals.lost() + totals.repeated() + totals.reordered() > 0) {
             throw new MeasurementException("events did not arrive once and in order: " + totals);
         }
-        env.synapMetric(ID + "disconnected", "disconnected", "connections").unguarded().add((double) totals.disconnected());
+        env.synapMetric(ID + "disconnected", "disconnected", "connections")
+                .unguarded()
+                .add((double) totals.disconnected());
         env.synapMetric(ID + "deliveries", "checked", "deliveries")
                 .higherIsBetter()
                 .unguarded()

@@ -56,7 +56,9 @@ public final class LiveTailBenchmark {
                 long now = System.currentTimeMillis();
                 String body = lines.text(BATCH_LINES, now, now);
                 long due = start + batch * INTERVAL.toNanos();
-                for (long remainingNanos = due - System.nanoTime(); remainingNanos > 0; remainingNanos = due - System.nanoTime()) {
+                for (long remainingNanos = due - System.nanoTime();
+                        remainingNanos > 0;
+                        remainingNanos = due - System.nanoTime()) {
                     LockSupport.parkNanos(remainingNanos);
                 }
                 run.api().post(project + "/logs", body);

@@ -51,7 +51,8 @@ public final class LogVolumeBenchmark {
             new TimedQuery(
                     "quantile",
                     "LogQL, quantile of a parsed value",
-                    "quantile_over_time(0.99, " + ALL_STREAMS_SELECTOR + " |= `slow query` | pattern `<_> took <took> ms<_>`"
+                    "quantile_over_time(0.99, " + ALL_STREAMS_SELECTOR
+                            + " |= `slow query` | pattern `<_> took <took> ms<_>`"
                             + " | unwrap took [5m]) by (service_name)",
                     RESULT));
 

@@ -64,9 +64,11 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
         int files = 3 * SAMPLE_COUNT * factor + RESERVED_DESCRIPTORS;
         env.assume(ProcFsReader.openFilesMax() >= files, "it needs ulimit -n " + files);
         ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.NONE, env.newFolder(env.synap()))
-                .withSettings("http.connections_max=" + 3 * SAMPLE_COUNT * SCALE_FACTOR, "http.idle_timeout_seconds=600");
-        try (RestartableSynapNode node =
-                        ((SynapLauncher) env.synap()).createNodes(options, "n", 1).getFirst();
+                .withSettings(
+                        "http.connections_max=" + 3 * SAMPLE_COUNT * SCALE_FACTOR, "http.idle_timeout_seconds=600");
+        try (RestartableSynapNode node = ((SynapLauncher) env.synap())
+                        .createNodes(options, "n", 1)
+                        .getFirst();
                 WebSocketEventLoop webSockets = new WebSocketEventLoop(node.httpPort())) {
             RestartableSynapNode.start(List.of(node));
             try (BenchRespClient client = node.server().connect()) {

@@ -27,7 +27,8 @@ public record MessageMemoryBenchmark(String suite, String item, List<BenchmarkTa
         long peerCount = synapCount / PEER_COUNT_DIVISOR;
         String title = String.format(Locale.ROOT, "%,d %s", synapCount, item);
         for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
-            double bytesPerItem = measureBytesPerItem(env, target, target.equals(targets.getFirst()) ? synapCount : peerCount);
+            double bytesPerItem =
+                    measureBytesPerItem(env, target, target.equals(targets.getFirst()) ? synapCount : peerCount);
             env.synapMetric(suite + ".memory.bytes", title, "B each").add(target.name(), bytesPerItem);
             if (targets.size() > 1) {
                 env.versusPeers(suite + ".memory.each", "memory of " + item, "B each")
@@ -38,7 +39,8 @@ public record MessageMemoryBenchmark(String suite, String item, List<BenchmarkTa
         env.note("the other servers have %,d %s", peerCount, item);
     }
 
-    private static double measureBytesPerItem(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, long count)
+    private static double measureBytesPerItem(
+            BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, long count)
             throws IOException, InterruptedException {
         env.startTargets(List.of(target), BenchPersistenceMode.EVERYSEC);
         BenchServer server = env.server(target);

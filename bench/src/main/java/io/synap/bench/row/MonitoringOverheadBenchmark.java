@@ -43,7 +43,8 @@ public final class MonitoringOverheadBenchmark implements BenchmarkScenario {
         String unmonitoredUrl = HttpBenchmark.prepare(server, "bench:n");
         WrkRunner wrk = new WrkRunner(env.children(), env.settings().clients());
         var _ = wrk.run(unmonitoredUrl, run);
-        var _ = cpuMicros(server, wrk, monitoredUrl, run.multipliedBy(env.settings().quick() ? 1 : WARM_RUNS));
+        var _ = cpuMicros(
+                server, wrk, monitoredUrl, run.multipliedBy(env.settings().quick() ? 1 : WARM_RUNS));
         // Records may be dropped during JIT warm-up, so only later drops count.
         double dropped = server.metric(DROPPED);
         for (int round = 0; round < env.rounds(); round++) {

@@ -24,7 +24,8 @@ public final class PatternMiningBenchmark implements BenchmarkScenario {
         long now = System.currentTimeMillis();
         Path log = Files.writeString(folder.resolve("app.log"), new LogLineGenerator(1).text(lines, now - lines, now));
         Path csv = folder.resolve("patterns.csv");
-        BenchSampleCollector metric = env.synapMetric("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
+        BenchSampleCollector metric =
+                env.synapMetric("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
         for (int round = 0; round < env.rounds(); round++) {
             long start = System.nanoTime();
             var _ = env.children()

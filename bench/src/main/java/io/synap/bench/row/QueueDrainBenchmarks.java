@@ -35,10 +35,15 @@ public final class QueueDrainBenchmarks {
             return new QueueDrainLoad(plan, messages).run(server::cpuMicros);
         };
         measure(benchmarkEnvironment, messages, drain, cost -> {
-            benchmarkEnvironment.synapMetric("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
+            benchmarkEnvironment
+                    .synapMetric("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
                     .add(cost.perSecond());
-            benchmarkEnvironment.synapMetric("client.worker.client", "worker", "µs client CPU/msg").add(cost.generatorMicros());
-            benchmarkEnvironment.synapMetric("client.worker.server", "worker", "µs server CPU/msg").add(cost.serverMicros());
+            benchmarkEnvironment
+                    .synapMetric("client.worker.client", "worker", "µs client CPU/msg")
+                    .add(cost.generatorMicros());
+            benchmarkEnvironment
+                    .synapMetric("client.worker.server", "worker", "µs server CPU/msg")
+                    .add(cost.serverMicros());
             benchmarkEnvironment.printProgress(
                     "%,.0f msg/s, CPU of the client %.2f µs, of the server %.2f µs",
                     cost.perSecond(), cost.generatorMicros(), cost.serverMicros());
@@ -57,8 +62,12 @@ public final class QueueDrainBenchmarks {
             return new WebSocketQueueLoad(plan).consume(messages, server::cpuMicros);
         };
         measure(benchmarkEnvironment, messages, drain, cost -> {
-            benchmarkEnvironment.synapMetric("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
-            benchmarkEnvironment.synapMetric("ws.queue.cpu", "receive, ack", "µs CPU/msg").add(cost.serverMicros());
+            benchmarkEnvironment
+                    .synapMetric("ws.queue.throughput", "receive, ack", "msg/s")
+                    .add(cost.perSecond());
+            benchmarkEnvironment
+                    .synapMetric("ws.queue.cpu", "receive, ack", "µs CPU/msg")
+                    .add(cost.serverMicros());
             generatorMicros.accept(cost.generatorMicros());
             benchmarkEnvironment.printProgress(
                     "%,.0f msg/s, %.2f µs CPU; generator %.2f µs CPU",
@@ -69,7 +78,8 @@ public final class QueueDrainBenchmarks {
                 messages, BATCH, SOCKET_PREFETCH, generatorMicros.getMin());
     }
 
-    private static void measure(BenchmarkEnvironment benchmarkEnvironment, long messages, Drain drain, Consumer<OperationCost> recorder)
+    private static void measure(
+            BenchmarkEnvironment benchmarkEnvironment, long messages, Drain drain, Consumer<OperationCost> recorder)
             throws IOException, InterruptedException {
         BenchServer server = benchmarkEnvironment.startSynap(BenchPersistenceMode.EVERYSEC);
         BrokerDestination queue = new BrokerDestination(new SynapQueueBenchClient(), server.port(), QUEUE).create();

@@ -28,7 +28,8 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         for (BenchServerProvider serverProvider : env.providersInRoundOrder(0)) {
-            BenchServer primary = ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
+            BenchServer primary =
+                    ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
             try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
                 replica.awaitFullSync();

@@ -26,7 +26,9 @@ public final class ReplicationOverheadBenchmark implements BenchmarkScenario {
             try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
                 replica.awaitFullSync();
-                for (int round = serverProvider.equals(env.synap()) ? -WARM_ROUNDS : -1; round < env.rounds(); round++) {
+                for (int round = serverProvider.equals(env.synap()) ? -WARM_ROUNDS : -1;
+                        round < env.rounds();
+                        round++) {
                     for (Work work : WORKLOADS) {
                         OperationCost standalone = run(env, servers.getFirst(), work);
                         OperationCost replicated = run(env, primary, work);

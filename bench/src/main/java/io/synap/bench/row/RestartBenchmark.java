@@ -60,7 +60,8 @@ public final class RestartBenchmark implements BenchmarkScenario {
             throws IOException, InterruptedException {
         Path folder = env.newFolder(serverProvider);
         try (BenchServer server = env.launch(serverProvider, options(serverProvider, folder))) {
-            long firstReplyNanos = StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
+            long firstReplyNanos =
+                    StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
             env.versusRedis("restart.empty", "cold start to first reply", "ms")
                     .add(server.name(), (firstReplyNanos - server.startedNanos()) / NANOS_PER_MILLI);
         }

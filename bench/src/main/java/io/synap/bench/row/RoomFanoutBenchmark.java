@@ -34,7 +34,9 @@ public final class RoomFanoutBenchmark implements BenchmarkScenario {
             env.printProgress("warming");
             var _ = fanoutLoad.measure(EVENTS_PER_SECOND, WARM_UP, appender, server::cpuMicros);
             for (int round = 0; round < env.rounds(); round++) {
-                recordOutcome(env, fanoutLoad.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
+                recordOutcome(
+                        env,
+                        fanoutLoad.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
             }
         }
         env.note(
@@ -52,7 +54,9 @@ public final class RoomFanoutBenchmark implements BenchmarkScenario {
         String id = "ws.room-1000.";
         env.synapMetric(id + "p50", "delivery latency, p50", "ms").add(p50);
         env.synapMetric(id + "p99", "delivery latency, p99", "ms").add(p99);
-        env.synapMetric(id + "p999", "delivery latency, p99.9", "ms").unguarded().add(p999);
+        env.synapMetric(id + "p999", "delivery latency, p99.9", "ms")
+                .unguarded()
+                .add(p999);
         env.synapMetric(id + "max", "delivery latency, max", "ms").unguarded().add(max);
         env.synapMetric(id + "lost", "lost deliveries", "deliveries").add((double) outcome.lost());
         env.synapMetric(id + "cpu", "append and deliver", "µs CPU/delivery").add(cost.serverMicros());

@@ -87,7 +87,8 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
             double snapshotMillis = millis(during.latencyNanos(), percentile);
             metric(env, "steady", percentile, rate + " steady", "ms").add(server.name(), steadyMillis);
             metric(env, "during", percentile, rate + " in snapshot", "ms").add(server.name(), snapshotMillis);
-            metric(env, "stretch", percentile, "in snapshot / steady", "×").add(server.name(), snapshotMillis / steadyMillis);
+            metric(env, "stretch", percentile, "in snapshot / steady", "×")
+                    .add(server.name(), snapshotMillis / steadyMillis);
         }
         env.versusRedis("snapshot.seconds", "snapshot duration", "s")
                 .unguarded()

@@ -55,7 +55,8 @@ public final class BenchServer implements AutoCloseable {
 
     /** Wraps a server with its own readiness handshake. The child process must be the server itself, not a launcher. */
     static BenchServer withHandshake(String name, int port, ChildProcess child, ReadinessHandshake readinessHandshake) {
-        return new BenchServer(name, port, 0, Optional.of(child), Optional.of(readinessHandshake), OptionalLong.of(child.pid()));
+        return new BenchServer(
+                name, port, 0, Optional.of(child), Optional.of(readinessHandshake), OptionalLong.of(child.pid()));
     }
 
     /** A server that supports only HTTP. */

@@ -49,7 +49,9 @@ public final class CompetitorSelection {
         for (String spec : specs) {
             if (!spec.equals("auto")) {
                 int equalsIndex = spec.indexOf('=');
-                Choice choice = equalsIndex < 0 ? resolveByName(spec) : resolveByPath(spec.substring(0, equalsIndex), spec.substring(equalsIndex + 1));
+                Choice choice = equalsIndex < 0
+                        ? resolveByName(spec)
+                        : resolveByPath(spec.substring(0, equalsIndex), spec.substring(equalsIndex + 1));
                 chosen.put(choice.peer().id(), choice);
             }
         }
@@ -78,7 +80,8 @@ public final class CompetitorSelection {
         if (path.isEmpty() || !Files.isExecutable(location)) {
             throw new IllegalArgumentException("the peer " + name + " has no program at '" + path + "'");
         }
-        return new Choice(findInCatalogue(name).orElseGet(() -> CompetitorServer.redisLike(name, path)), Optional.of(location));
+        return new Choice(
+                findInCatalogue(name).orElseGet(() -> CompetitorServer.redisLike(name, path)), Optional.of(location));
     }
 
     private static Optional<CompetitorServer> findInCatalogue(String name) {

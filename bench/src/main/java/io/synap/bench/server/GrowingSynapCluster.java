@@ -106,7 +106,11 @@ public final class GrowingSynapCluster implements AutoCloseable {
             }
             Path folder = Files.createDirectories(options.dataFolder().resolve(prefix + i));
             nodes.add(new RestartableSynapNode(
-                    launcher.withSettings(nodeSettings), options.withDataFolder(folder), member, ports.next(), ports.next()));
+                    launcher.withSettings(nodeSettings),
+                    options.withDataFolder(folder),
+                    member,
+                    ports.next(),
+                    ports.next()));
         }
         return nodes;
     }

@@ -51,7 +51,8 @@ final class HazelcastLauncher extends JarServerLauncher {
         List<BenchServer> servers = new ArrayList<>();
         try {
             for (int port : ports) {
-                servers.add(BenchServer.withHandshake(NAME, port, start(options, port, ports), ReadinessHandshake.NONE));
+                servers.add(
+                        BenchServer.withHandshake(NAME, port, start(options, port, ports), ReadinessHandshake.NONE));
             }
             for (BenchServer server : servers) {
                 StartupTimeProbe.awaitOutput(server, " is STARTED", START_TIMEOUT);

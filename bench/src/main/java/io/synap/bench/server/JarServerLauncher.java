@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 abstract class JarServerLauncher implements BenchServerProvider {
     static final String NEEDS = "Maven (mvn)";
 
-    private static final String COPY_DEPENDENCIES_GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
+    private static final String COPY_DEPENDENCIES_GOAL =
+            "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
     private static final Duration RESOLVE_TIMEOUT = Duration.ofMinutes(10);
 
     final ChildProcessRegistry children;
@@ -96,7 +97,8 @@ abstract class JarServerLauncher implements BenchServerProvider {
     }
 
     /** A command for the JVM that runs the benchmarks, with G1 as the collector. */
-    ProcessBuilder javaCommand(List<String> javaOptions, String... mainAndArguments) throws IOException, InterruptedException {
+    ProcessBuilder javaCommand(List<String> javaOptions, String... mainAndArguments)
+            throws IOException, InterruptedException {
         var _ = version();
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

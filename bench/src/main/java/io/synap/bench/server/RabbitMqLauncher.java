@@ -93,7 +93,8 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
     private BenchServer startNameServer(int port) throws IOException, InterruptedException {
         ProcessBuilder builder =
                 new ProcessBuilder(NAME_SERVER, "-address", "127.0.0.1", "-port", Integer.toString(port));
-        BenchServer epmd = BenchServer.withHandshake(NAME_SERVER, port, children.start(builder), ReadinessHandshake.NONE);
+        BenchServer epmd =
+                BenchServer.withHandshake(NAME_SERVER, port, children.start(builder), ReadinessHandshake.NONE);
         epmd.awaitReady(NAME_SERVER_TIMEOUT);
         return epmd;
     }

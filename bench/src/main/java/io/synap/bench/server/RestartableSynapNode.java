@@ -26,7 +26,8 @@ public final class RestartableSynapNode implements AutoCloseable {
     private @Nullable ChildProcess process;
     private @Nullable BenchServer server;
 
-    RestartableSynapNode(SynapLauncher synapLauncher, ServerLaunchOptions options, String member, int port, int httpPort) {
+    RestartableSynapNode(
+            SynapLauncher synapLauncher, ServerLaunchOptions options, String member, int port, int httpPort) {
         this.synapLauncher = synapLauncher;
         this.options = options;
         this.member = member;

@@ -38,7 +38,8 @@ public final class StartupTimeProbe {
 
     static void awaitHandshake(BenchServer server, ReadinessHandshake readinessHandshake, Duration timeout)
             throws InterruptedException {
-        var _ = await(server, "a new connection", timeout, deadline -> pollHandshake(server, readinessHandshake, deadline));
+        var _ = await(
+                server, "a new connection", timeout, deadline -> pollHandshake(server, readinessHandshake, deadline));
     }
 
     /** Waits until the server has printed a text. */
@@ -93,8 +94,8 @@ public final class StartupTimeProbe {
                 pause();
             }
         }
-        throw new MeasurementException(
-                server.name() + " returned no correct answer to " + description + " within " + timeout.toSeconds() + " s");
+        throw new MeasurementException(server.name() + " returned no correct answer to " + description + " within "
+                + timeout.toSeconds() + " s");
     }
 
     private static void pause() throws InterruptedException {

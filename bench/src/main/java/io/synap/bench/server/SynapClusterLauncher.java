@@ -16,7 +16,8 @@ public record SynapClusterLauncher(ChildProcessRegistry children, Path home, Lis
 
     @Override
     public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
-        List<RestartableSynapNode> nodes = new SynapLauncher(children, home, settings).createNodes(options, "n", members);
+        List<RestartableSynapNode> nodes =
+                new SynapLauncher(children, home, settings).createNodes(options, "n", members);
         RestartableSynapNode.start(nodes);
         RestartableSynapNode leader = RestartableSynapNode.awaitLeader(nodes);
         nodes.stream()

@@ -45,8 +45,7 @@ public final class SynapHome {
     }
 
     static Stream<Path> ancestors(Path path) {
-        return Stream.iterate(
-                        Optional.ofNullable(path.getParent()), Optional::isPresent, at -> at.map(Path::getParent))
+        return Stream.iterate(Optional.ofNullable(path.getParent()), Optional::isPresent, at -> at.map(Path::getParent))
                 .flatMap(Optional::stream);
     }
 

@@ -29,7 +29,9 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
 
     SynapLauncher withSettings(List<String> extraSettings) {
         return new SynapLauncher(
-                children, home, Stream.concat(settings.stream(), extraSettings.stream()).toList());
+                children,
+                home,
+                Stream.concat(settings.stream(), extraSettings.stream()).toList());
     }
 
     @Override
@@ -48,7 +50,8 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
      * Creates a standalone node or the members of a cluster, without starting them. Each gets a subfolder of the data
      * folder.
      */
-    public List<RestartableSynapNode> createNodes(ServerLaunchOptions options, String prefix, int count) throws IOException {
+    public List<RestartableSynapNode> createNodes(ServerLaunchOptions options, String prefix, int count)
+            throws IOException {
         Iterator<Integer> ports = FreePort.find(3 * count).iterator();
         List<String> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -64,10 +67,14 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
                         "cluster.nodes=[" + String.join(",", members) + "]",
                         "replication.port=0"));
             }
-            ServerLaunchOptions inFolder =
-                    options.withDataFolder(Files.createDirectories(options.dataFolder().resolve(prefix + i)));
+            ServerLaunchOptions inFolder = options.withDataFolder(
+                    Files.createDirectories(options.dataFolder().resolve(prefix + i)));
             nodes.add(new RestartableSynapNode(
-                    new SynapLauncher(children, home, nodeSettings), inFolder, members.get(i), ports.next(), ports.next()));
+                    new SynapLauncher(children, home, nodeSettings),
+                    inFolder,
+                    members.get(i),
+                    ports.next(),
+                    ports.next()));
         }
         return nodes;
     }

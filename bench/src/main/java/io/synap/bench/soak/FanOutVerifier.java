@@ -21,8 +21,8 @@ record FanOutVerifier(List<AckedWriteVerifier> subscribers) {
 
     /** Waits until each subscriber has received the last writes. */
     void end() throws InterruptedException {
-        DeliveryCheckedLoad.await(
-                () -> subscribers.stream().allMatch(each -> each.unverified().stream().noneMatch(each::expects)));
+        DeliveryCheckedLoad.await(() ->
+                subscribers.stream().allMatch(each -> each.unverified().stream().noneMatch(each::expects)));
         subscribers.forEach(AckedWriteVerifier::end);
     }
 

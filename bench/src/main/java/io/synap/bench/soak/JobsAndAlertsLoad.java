@@ -190,7 +190,8 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                 if (incidentLoad == null) {
                     run.findings().fault(Kind.ERROR, "an alert has come without an incident: " + notification);
                 } else {
-                    incidentLoad.onNotification(notification.path("type").asText().equals("alert.firing"));
+                    incidentLoad.onNotification(
+                            notification.path("type").asText().equals("alert.firing"));
                 }
             }
             exchange.sendResponseHeaders(204, -1);

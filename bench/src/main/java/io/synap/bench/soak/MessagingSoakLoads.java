@@ -105,7 +105,8 @@ final class MessagingSoakLoads {
                         .ended());
     }
 
-    private static void drainDeadLetters(BlockingDeadLetters<String> letters, String queue, AckedWriteVerifier verifier) {
+    private static void drainDeadLetters(
+            BlockingDeadLetters<String> letters, String queue, AckedWriteVerifier verifier) {
         List<Long> ids =
                 letters.list(queue, DeadLetterFilter.all(), DEAD_LETTERS_MAX, Optional.empty()).letters().stream()
                         .map(StoredMessage::messageId)
@@ -170,8 +171,8 @@ final class MessagingSoakLoads {
 
     /** A subscriber of a channel must receive each message once and in order, except around a kill. */
     AckedWriteVerifier subscribe(String channel, String subscriber) {
-        AckedWriteVerifier verifier =
-                run.verifier(subscriber, run.outages()::mayBeUndelivered).withValues(channel, AckedWriteVerifier.PADDING_MAX);
+        AckedWriteVerifier verifier = run.verifier(subscriber, run.outages()::mayBeUndelivered)
+                .withValues(channel, AckedWriteVerifier.PADDING_MAX);
         AtomicLong last = new AtomicLong(-1);
         AtomicBoolean hasReconnected = new AtomicBoolean();
         Listening listening = Live.forEach(consumer.pubsub().subscribe(channel), item -> {

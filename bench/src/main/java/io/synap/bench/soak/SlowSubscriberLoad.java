@@ -45,7 +45,8 @@ final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
                 .policy(SubscribeOptions.Policy.DROP_OLDEST)
                 .buffer(SLOW_BUFFER);
         var _ = Live.forEach(
-                slowClient.pubsub().subscribe(List.of(CHANNEL), dropping), _ -> LockSupport.parkNanos(READ_PAUSE.toNanos()));
+                slowClient.pubsub().subscribe(List.of(CHANNEL), dropping),
+                _ -> LockSupport.parkNanos(READ_PAUSE.toNanos()));
     }
 
     @Override

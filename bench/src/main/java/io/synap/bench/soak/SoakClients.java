@@ -71,8 +71,8 @@ final class SoakClients implements AutoCloseable {
             runners.addAll(alertsLoad.createRunners(new MessagingSoakLoads(run, writer, connect(0)), http));
         }
         double share = run.plan().loadScale();
-        runners.add(
-                new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * share, false, slowSubscribers));
+        runners.add(new FixedRateLoadRunner(
+                "slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * share, false, slowSubscribers));
         SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
         runners.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * share, false, killed));
         for (FixedRateLoadRunner loadRunner : runners) {
@@ -91,7 +91,8 @@ final class SoakClients implements AutoCloseable {
         runners.add(new FixedRateLoadRunner("queue", 12 * percent, true, soakLoads.queue("queue-" + set)));
         runners.add(new FixedRateLoadRunner("group", 8 * percent, true, soakLoads.group("group-" + set)));
         runners.add(new FixedRateLoadRunner("follow", 8 * percent, true, soakLoads.follow("follow-" + set)));
-        runners.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, soakLoads)));
+        runners.add(
+                new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, soakLoads)));
         runners.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
         runners.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
     }

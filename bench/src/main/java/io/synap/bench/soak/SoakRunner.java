@@ -155,7 +155,8 @@ public final class SoakRunner {
         }
         run.outages().begin(System.nanoTime());
         RestartableSynapNode victim = chooseVictim(spared);
-        progress.accept("killing " + victim.name() + (run.nodes().size() > 1 && nextKillTargetsLeader() ? ", the leader" : ""));
+        progress.accept(
+                "killing " + victim.name() + (run.nodes().size() > 1 && nextKillTargetsLeader() ? ", the leader" : ""));
         victim.kill();
         run.findings().add(Kind.SERVER_KILL);
         checkLog(victim);

@@ -62,8 +62,8 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         }
         run.latencies().byWorkload().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
-                .forEach(workload ->
-                        metrics.add(latency(workload.getKey(), workload.getValue().getValueAtPercentile(99) / 1e3)));
+                .forEach(workload -> metrics.add(
+                        latency(workload.getKey(), workload.getValue().getValueAtPercentile(99) / 1e3)));
         if (run.findings().count(Kind.SERVER_KILL) > 0) {
             double millis = run.latencies().outageLatencyMicrosMax() / 1e3;
             metrics.add(metric("kill.wait", "longest step around a kill", "ms", millis));

@@ -63,8 +63,8 @@ final class StorageSoakLoads {
     private static HttpRequest.Builder request(SoakContext run, String name, long number, String query) {
         // SIZE is not a multiple of three, so a key is read on a different member than the one that wrote it.
         long nodeIndex = query.isEmpty() ? number : number + SIZE;
-        return HttpRequest.newBuilder(URI.create(
-                        "http://127.0.0.1:" + run.node(nodeIndex).httpPort() + "/api/v1/kv/" + slotKey(name, number) + query))
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:"
+                        + run.node(nodeIndex).httpPort() + "/api/v1/kv/" + slotKey(name, number) + query))
                 .timeout(SoakContext.DEADLINE);
     }
 
@@ -91,7 +91,9 @@ final class StorageSoakLoads {
                     case 2 ->
                         resp.call("ZSCORE", name + ":sorted", value).text().equals(Long.toString(number));
                     default ->
-                        resp.call("SISMEMBER", setKey(name, number), value).text().equals("1");
+                        resp.call("SISMEMBER", setKey(name, number), value)
+                                .text()
+                                .equals("1");
                 },
                 (number, value) -> {
                     switch ((int) (number % 4)) {

@@ -280,7 +280,8 @@ public final class BenchSuiteRegistry {
             }
         }
         if (!unknown.isEmpty()) {
-            throw new IllegalArgumentException("unknown row " + String.join(", ", unknown) + "; the rows are " + validNames);
+            throw new IllegalArgumentException(
+                    "unknown row " + String.join(", ", unknown) + "; the rows are " + validNames);
         }
         return chosen;
     }
@@ -426,7 +427,9 @@ public final class BenchSuiteRegistry {
     }
 
     private static void replica(SuitePlan plan) {
-        plan.compareWithRedis().add("lag", new ReplicationLagBenchmark()).add("cost", new ReplicationOverheadBenchmark());
+        plan.compareWithRedis()
+                .add("lag", new ReplicationLagBenchmark())
+                .add("cost", new ReplicationOverheadBenchmark());
         plan.addOptionalRows(BenchSuiteRegistry::sync);
     }
 

@@ -50,13 +50,17 @@ public record BenchSuiteRunner(
 
     /** Adds the result of the row, and one failure for each peer that has failed in it. */
     private void measure(
-            BenchSuiteRegistry.Entry suite, String name, CompetitorSelection competitorSelection, List<BenchScenarioResult> results)
+            BenchSuiteRegistry.Entry suite,
+            String name,
+            CompetitorSelection competitorSelection,
+            List<BenchScenarioResult> results)
             throws InterruptedException {
         SuitePlan plan = suite.plan(children, ours, competitorSelection);
         BenchmarkEnvironment env = plan.environment(suite.settings(runSettings), progress);
         BenchmarkScenario benchmarkScenario = plan.rows().get(name);
-        BenchScenarioResult result =
-                benchmarkScenario == null ? new BenchScenarioResult.Skipped(name, "it needs a peer") : measure(name, benchmarkScenario, env);
+        BenchScenarioResult result = benchmarkScenario == null
+                ? new BenchScenarioResult.Skipped(name, "it needs a peer")
+                : measure(name, benchmarkScenario, env);
         Optional<String> peer = env.activeServer().filter(plan.usedPeers()::containsKey);
         if (result instanceof BenchScenarioResult.Failed failed && peer.isPresent()) {
             printProgress("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
@@ -67,8 +71,8 @@ public record BenchSuiteRunner(
         }
     }
 
-    private static BenchScenarioResult measure(String name, BenchmarkScenario benchmarkScenario, BenchmarkEnvironment env)
-            throws InterruptedException {
+    private static BenchScenarioResult measure(
+            String name, BenchmarkScenario benchmarkScenario, BenchmarkEnvironment env) throws InterruptedException {
         try {
             return env.measure(name, benchmarkScenario);
         } catch (MeasurementException e) {

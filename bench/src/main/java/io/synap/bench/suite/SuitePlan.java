@@ -57,7 +57,9 @@ public final class SuitePlan {
 
     /** Returns the selected Redis-compatible peers. */
     List<BenchServerProvider> redisCompatiblePeers() {
-        return competitorSelection.respPeerNames().stream().flatMap(name -> peer(name).stream()).toList();
+        return competitorSelection.respPeerNames().stream()
+                .flatMap(name -> peer(name).stream())
+                .toList();
     }
 
     Map<String, BenchServerProvider> usedPeers() {
@@ -105,7 +107,9 @@ public final class SuitePlan {
 
     /** The rows that {@code --suite} measures without {@code --rows}. */
     List<String> defaultRows() {
-        return rows.keySet().stream().filter(name -> !optionalRows.contains(name)).toList();
+        return rows.keySet().stream()
+                .filter(name -> !optionalRows.contains(name))
+                .toList();
     }
 
     BenchmarkEnvironment environment(BenchWorkloadSettings settings, PrintWriter progress) {

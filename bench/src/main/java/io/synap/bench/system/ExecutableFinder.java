@@ -36,8 +36,7 @@ public final class ExecutableFinder {
             try {
                 child.awaitSuccess(program.command().getFirst(), timeout);
             } catch (MeasurementException e) {
-                throw new MeasurementException(
-                        e.getMessage() + Files.readString(file, StandardCharsets.ISO_8859_1), e);
+                throw new MeasurementException(e.getMessage() + Files.readString(file, StandardCharsets.ISO_8859_1), e);
             }
             return Files.readAllLines(file, StandardCharsets.ISO_8859_1);
         } finally {

@@ -148,7 +148,8 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
             channel.write(unsent);
             boolean fullyWritten = !unsent.hasRemaining();
             unsent.compact();
-            var _ = key().interestOps(fullyWritten ? SelectionKey.OP_READ : SelectionKey.OP_READ | SelectionKey.OP_WRITE);
+            var _ = key().interestOps(
+                            fullyWritten ? SelectionKey.OP_READ : SelectionKey.OP_READ | SelectionKey.OP_WRITE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

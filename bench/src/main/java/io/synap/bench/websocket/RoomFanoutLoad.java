@@ -141,7 +141,9 @@ public final class RoomFanoutLoad implements AutoCloseable {
         long start = System.nanoTime();
         for (long i = 0; i < count; i++) {
             long due = start + i * period;
-            for (long remainingNanos = due - System.nanoTime(); remainingNanos > 0; remainingNanos = due - System.nanoTime()) {
+            for (long remainingNanos = due - System.nanoTime();
+                    remainingNanos > 0;
+                    remainingNanos = due - System.nanoTime()) {
                 LockSupport.parkNanos(remainingNanos);
             }
             appender.append(data(appended, due));

@@ -77,7 +77,12 @@ class PeerClientsTest {
                     publisher.publish(count);
                 }
                 assertThat(client.messageCount(port, "room")).isEqualTo(744);
-                assertThat(List.of(benchConsumer.take(), benchConsumer.take(), benchConsumer.take(), benchConsumer.take(), benchConsumer.take()))
+                assertThat(List.of(
+                                benchConsumer.take(),
+                                benchConsumer.take(),
+                                benchConsumer.take(),
+                                benchConsumer.take(),
+                                benchConsumer.take()))
                         .containsExactly(100, 100, 512, 32, 100);
             }
             assertThatThrownBy(() -> client.create(port, "room")).hasMessageContaining("error code 36");

@@ -85,9 +85,18 @@ class BenchBaselineComparerTest {
                 .worst();
     }
 
-    private static BenchmarkMetric figure(String id, MetricDirection metricDirection, double ours, BenchSamples theirs) {
+    private static BenchmarkMetric figure(
+            String id, MetricDirection metricDirection, double ours, BenchSamples theirs) {
         return new BenchmarkMetric(
-                id, id, "unit", metricDirection, PerformanceTarget.none(), true, BenchSamples.of(ours), "Redis", theirs);
+                id,
+                id,
+                "unit",
+                metricDirection,
+                PerformanceTarget.none(),
+                true,
+                BenchSamples.of(ours),
+                "Redis",
+                theirs);
     }
 
     private static BenchSuiteResults results(BenchmarkMetric figure) {

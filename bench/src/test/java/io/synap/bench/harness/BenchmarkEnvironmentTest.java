@@ -24,8 +24,10 @@ class BenchmarkEnvironmentTest {
                     children, new RedisLauncher(children), List.of(), settings, new PrintWriter(new StringWriter()));
             List<String> turns = new ArrayList<>();
             for (int round = 0; round < 2; round++) {
-                benchmarkEnvironment.inRoundOrder(round, List.of("a", "b", "c"), name -> name)
-                        .forEach(_ -> turns.add(benchmarkEnvironment.activeServer().orElseThrow()));
+                benchmarkEnvironment
+                        .inRoundOrder(round, List.of("a", "b", "c"), name -> name)
+                        .forEach(_ ->
+                                turns.add(benchmarkEnvironment.activeServer().orElseThrow()));
             }
 
             assertThat(turns).containsExactly("a", "b", "c", "c", "b", "a");

@@ -81,7 +81,8 @@ class FanoutLoadGeneratorTest {
                     PubSubBenchTopology.oneChannel(),
                     PubSubBenchTopology.patterns(200),
                     PubSubBenchTopology.channels(320))) {
-                assertThat(run(benchTopology, 4, benchProtocol, server.port()).deliveries()).isPositive();
+                assertThat(run(benchTopology, 4, benchProtocol, server.port()).deliveries())
+                        .isPositive();
             }
         }
     }

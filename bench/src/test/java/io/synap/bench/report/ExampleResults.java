@@ -11,7 +11,11 @@ final class ExampleResults {
     private ExampleResults() {}
 
     static BenchmarkMetric figure(
-            String id, MetricDirection metricDirection, PerformanceTarget target, BenchSamples ours, BenchSamples theirs) {
+            String id,
+            MetricDirection metricDirection,
+            PerformanceTarget target,
+            BenchSamples ours,
+            BenchSamples theirs) {
         return new BenchmarkMetric(id, id, "unit", metricDirection, target, true, ours, "Redis", theirs);
     }
 

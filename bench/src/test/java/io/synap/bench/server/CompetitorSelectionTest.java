@@ -14,11 +14,14 @@ class CompetitorSelectionTest {
     void customExecutableCanBeAddedToBuiltInCompetitors(@TempDir Path folder) {
         CompetitorSelection competitorSelection = CompetitorSelection.parse(List.of("keydb=/bin/sh", "auto"));
 
-        assertThat(competitorSelection.respPeerNames()).startsWith("valkey", "redis").endsWith("keydb");
+        assertThat(competitorSelection.respPeerNames())
+                .startsWith("valkey", "redis")
+                .endsWith("keydb");
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             assertThat(competitorSelection.provider("keydb", children, 1).map(BenchServerProvider::name))
                     .hasValue("keydb");
-            assertThat(competitorSelection.without("keydb").provider("keydb", children, 1)).isEmpty();
+            assertThat(competitorSelection.without("keydb").provider("keydb", children, 1))
+                    .isEmpty();
         }
     }
 

@@ -90,7 +90,8 @@ class GaugeDriftTest {
         SoakContext run = new SoakContext(
                 plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 
-        List<BenchScenarioResult> rows = new SoakVerdict(run, driftTracker, stretch -> List.of("Leaked in " + stretch)).rows();
+        List<BenchScenarioResult> rows =
+                new SoakVerdict(run, driftTracker, stretch -> List.of("Leaked in " + stretch)).rows();
 
         assertThat(rows.getLast())
                 .isEqualTo(new BenchScenarioResult.Failed(

@@ -32,7 +32,8 @@ class BenchSuiteRunnerTest {
             BenchRunSettings runSettings = new BenchRunSettings(1, true, 1_000L, 1, 1_000, 1);
             BenchSuiteRunner runner = new BenchSuiteRunner(
                     children, _ -> new RedisLauncher(children), runSettings, new PrintWriter(new StringWriter()));
-            rows = runner.run(BenchSuiteRegistry.findByName("kv").orElseThrow(), List.of("restart"), competitorSelection)
+            rows = runner.run(
+                            BenchSuiteRegistry.findByName("kv").orElseThrow(), List.of("restart"), competitorSelection)
                     .rows();
         }
 

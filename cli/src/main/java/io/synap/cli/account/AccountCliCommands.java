@@ -70,8 +70,8 @@ public final class AccountCliCommands {
         users.command("remove", "Remove a user with its API keys.", NAME).calls("user.remove", MESSAGE);
         users.command(
                         "password",
-                        "Change a password. Prompts for it, or reads standard input; to change your own, put the current"
-                                + " password on the first line.",
+                        "Change a password. Prompts for it, or reads standard input; to change your own, put the"
+                                + " current password on the first line.",
                         CliParameter.text("[NAME]", "username", "Default: your own."))
                 .runs(AccountCliCommands::changePassword);
         users.command("grant", "Replace a user's roles, permissions or both.", NAME, ROLES, GRANTS)
@@ -129,7 +129,8 @@ public final class AccountCliCommands {
                                         .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
         roles.command("set", "Create or replace a role.", ROLE, GRANTS)
                 .runs(run -> MESSAGE.print(run, run.call("role.set", requestWithGrants(run))));
-        roles.command("remove", "Remove a role that is not assigned to any user.", ROLE).calls("role.remove", MESSAGE);
+        roles.command("remove", "Remove a role that is not assigned to any user.", ROLE)
+                .calls("role.remove", MESSAGE);
         return roles;
     }
 

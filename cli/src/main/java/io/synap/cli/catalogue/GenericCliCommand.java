@@ -92,7 +92,8 @@ public final class GenericCliCommand {
             }
         }
         run.find(JSON)
-                .ifPresent(document -> request.merge(JsonToRequestConverter.toRequest(readDocument(run, document), "--json")));
+                .ifPresent(document ->
+                        request.merge(JsonToRequestConverter.toRequest(readDocument(run, document), "--json")));
         return request;
     }
 

@@ -35,7 +35,8 @@ public final class CliClientCache implements AutoCloseable {
      *
      * @throws io.synap.client.error.UnavailableException if no server accepts connections
      */
-    public synchronized SynapClient clientFor(List<String> endpoints, TlsFiles files, CliCredentials newCredentials, Duration deadline) {
+    public synchronized SynapClient clientFor(
+            List<String> endpoints, TlsFiles files, CliCredentials newCredentials, Duration deadline) {
         SynapClient cached = client;
         if (cached == null || !servers.equals(endpoints) || !tls.equals(files) || !credentials.equals(newCredentials)) {
             close();
@@ -47,7 +48,9 @@ public final class CliClientCache implements AutoCloseable {
             files.authorities().ifPresent(options::certificateAuthority);
             files.identity().ifPresent(identity -> options.clientCertificate(identity.certificate(), identity.key()));
             if (newCredentials.isPresent()) {
-                var _ = newCredentials.user().isEmpty() ? options.key(newCredentials.secret()) : options.user(newCredentials.user(), newCredentials.secret());
+                var _ = newCredentials.user().isEmpty()
+                        ? options.key(newCredentials.secret())
+                        : options.user(newCredentials.user(), newCredentials.secret());
             }
             cached = SynapClient.connect(options);
             client = cached;

@@ -30,7 +30,11 @@ public final class CliErrorReporter {
     public int report(Exception failure, CommandLine line) {
         return switch (failure) {
             case SynapClientException clientError ->
-                print(line.getErr(), clientError.code() + " " + clientError.detail(), hintOf(clientError), ExitCodes.of(clientError));
+                print(
+                        line.getErr(),
+                        clientError.code() + " " + clientError.detail(),
+                        hintOf(clientError),
+                        ExitCodes.of(clientError));
             case ParameterException usageError -> UsageErrorReporter.report(usageError, this);
             case UncheckedIOException io -> report(Objects.requireNonNull(io.getCause()), line);
             case IOException io -> report(io, line);

@@ -219,9 +219,7 @@ public final class CliHttpClient {
             return JsonValueParser.parse(body);
         } catch (IllegalArgumentException e) {
             throw SynapClientException.of(
-                    ClientFault.PROTOCOL_BROKEN,
-                    "the response is not JSON; a proxy or another program has sent it",
-                    e);
+                    ClientFault.PROTOCOL_BROKEN, "the response is not JSON; a proxy or another program has sent it", e);
         }
     }
 

@@ -177,7 +177,8 @@ public final class CliInvocation implements Callable<Integer> {
     /** A client whose calls have the time limit of {@code --deadline}. */
     public SynapClient client() {
         Duration waiting = find(WAIT).orElse(Duration.ZERO);
-        return context.clientCache().clientFor(servers(), tls(), credentials(), deadline().plus(waiting));
+        return context.clientCache()
+                .clientFor(servers(), tls(), credentials(), deadline().plus(waiting));
     }
 
     /** Sends a command with the fields of the parameters, and returns the result. */

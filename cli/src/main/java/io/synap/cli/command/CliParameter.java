@@ -115,7 +115,8 @@ public record CliParameter<T>(
      * A value from a fixed set, which is sent in lower case. Matching is case-insensitive and treats dashes as
      * underscores.
      */
-    public static CliParameter<String> choice(String synopsis, String field, String description, String... allowedValues) {
+    public static CliParameter<String> choice(
+            String synopsis, String field, String description, String... allowedValues) {
         return of(synopsis, CliParameterType.oneOf(allowedValues), field, description);
     }
 

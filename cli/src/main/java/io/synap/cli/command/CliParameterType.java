@@ -72,12 +72,20 @@ final class CliParameterType<T> {
     }
 
     static CliParameterType<String> oneOf(String... allowedValues) {
-        return new CliParameterType<>(CliRequestBuilder::text, List.of(allowedValues), text -> parseChoice(text, allowedValues), String.class);
+        return new CliParameterType<>(
+                CliRequestBuilder::text,
+                List.of(allowedValues),
+                text -> parseChoice(text, allowedValues),
+                String.class);
     }
 
     static CliParameterType<List<String>> anyOf(String... allowedValues) {
         return new CliParameterType<>(
-                CliRequestBuilder::texts, List.of(allowedValues), text -> parseChoice(text, allowedValues), List.class, String.class);
+                CliRequestBuilder::texts,
+                List.of(allowedValues),
+                text -> parseChoice(text, allowedValues),
+                List.class,
+                String.class);
     }
 
     private static String parseChoice(String text, String... allowedValues) {

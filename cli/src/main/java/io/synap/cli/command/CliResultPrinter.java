@@ -1,9 +1,9 @@
 package io.synap.cli.command;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Plural;
 import java.util.function.Function;
 import java.util.function.Predicate;
 

@@ -19,7 +19,9 @@ final class ConnectionErrorHints {
             Map.entry("does not speak HTTP", PORT_OR_TLS),
             Map.entry("received no bytes", PORT_OR_TLS),
             Map.entry("without a close frame", PORT_OR_TLS),
-            Map.entry("handshake timed out", "the cluster member may be waiting for a leader; see 'synap cluster status'"));
+            Map.entry(
+                    "handshake timed out",
+                    "the cluster member may be waiting for a leader; see 'synap cluster status'"));
 
     private ConnectionErrorHints() {}
 

@@ -1,10 +1,10 @@
 package io.synap.cli.command;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Plural;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

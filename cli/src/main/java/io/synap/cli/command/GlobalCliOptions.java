@@ -23,17 +23,20 @@ final class GlobalCliOptions {
     private static final CliParameter<List<String>> SERVERS = CliParameter.texts(
             "--server HOST:PORT",
             "",
-            "Server address; if repeated, the first reachable one is used. Default: $SYNAP_SERVER, then " + SERVER_DEFAULT + ".");
+            "Server address; if repeated, the first reachable one is used. Default: $SYNAP_SERVER, then "
+                    + SERVER_DEFAULT + ".");
     private static final CliParameter<Path> CA_CERTIFICATES = CliParameter.file(
             "--cacert FILE",
             "",
             "CA certificates that sign the server's certificate; default: $SYNAP_CACERT, then the JVM trust store.");
-    private static final CliParameter<Path> CERTIFICATE = CliParameter.file(
-            "--cert FILE", "", "Client certificate for mutual TLS; default: $SYNAP_CERT.");
+    private static final CliParameter<Path> CERTIFICATE =
+            CliParameter.file("--cert FILE", "", "Client certificate for mutual TLS; default: $SYNAP_CERT.");
     private static final CliParameter<Path> KEY = CliParameter.file(
             "--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
     private static final CliParameter<String> USER = CliParameter.text(
-            "--user NAME", "", "User name; prompts for the password unless $SYNAP_PASSWORD is set. Default: $SYNAP_USER.");
+            "--user NAME",
+            "",
+            "User name; prompts for the password unless $SYNAP_PASSWORD is set. Default: $SYNAP_USER.");
     private static final CliParameter<Path> KEY_FILE =
             CliParameter.file("--key-file FILE", "", "File with an API key or a token; default: $SYNAP_KEY.");
     private static final CliParameter<OutputFormat> FORMAT = CliParameter.constant(
@@ -93,8 +96,7 @@ final class GlobalCliOptions {
         } catch (CharConversionException e) {
             throw new IllegalArgumentException("the key in " + file + " is not text", e);
         } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    "the key in " + file + " cannot be read: " + FilePaths.reason(e), e);
+            throw new IllegalArgumentException("the key in " + file + " cannot be read: " + FilePaths.reason(e), e);
         }
     }
 

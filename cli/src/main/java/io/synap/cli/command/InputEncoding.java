@@ -37,8 +37,7 @@ public record InputEncoding(Optional<String> name) {
                     : name.map(Charset::forName).filter(each -> !DETECTED.contains(each.name()));
         } catch (IllegalCharsetNameException | UnsupportedCharsetException e) {
             throw new IllegalArgumentException(
-                    "'" + name.orElse("") + "' is not an encoding; use for example windows-1252, UTF-8 or binary",
-                    e);
+                    "'" + name.orElse("") + "' is not an encoding; use for example windows-1252, UTF-8 or binary", e);
         }
     }
 }

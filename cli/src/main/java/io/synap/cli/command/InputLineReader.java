@@ -67,7 +67,8 @@ public final class InputLineReader {
                 break;
             }
             if (line.size() > LINE_BYTES_MAX) {
-                throw new IllegalArgumentException("line " + lineNumber + " holds more than " + LINE_BYTES_MAX + " bytes");
+                throw new IllegalArgumentException(
+                        "line " + lineNumber + " holds more than " + LINE_BYTES_MAX + " bytes");
             }
             octet = in.read();
         }
@@ -86,9 +87,13 @@ public final class InputLineReader {
             bytes[count++] = (byte) octet;
         }
 
-        int size() { return count; }
+        int size() {
+            return count;
+        }
 
-        byte[] toByteArray() { return Arrays.copyOf(bytes, count); }
+        byte[] toByteArray() {
+            return Arrays.copyOf(bytes, count);
+        }
 
         /** Matches only at multiples of the terminator's length, which are the code unit boundaries. */
         boolean endsWith(byte[] end) {

@@ -123,7 +123,8 @@ public final class OutputFile {
             out.flush();
             return result;
         };
-        return replace(file, isFile ? Access.OWNER : access, buffered, (tempFile, target) -> move(tempFile, target, access));
+        return replace(
+                file, isFile ? Access.OWNER : access, buffered, (tempFile, target) -> move(tempFile, target, access));
     }
 
     /**

@@ -46,7 +46,9 @@ final class UsageErrorReporter {
                     : "'" + name + "' has no command '" + first + "'";
         }
         ArgSpec argument = error.getArgSpec();
-        if (argument != null && error.getValue() != null && !allowedValues(argument).isEmpty()) {
+        if (argument != null
+                && error.getValue() != null
+                && !allowedValues(argument).isEmpty()) {
             String label = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
             return "'" + error.getValue() + "' is not a value of " + label + "; use one of "
                     + String.join(", ", allowedValues(argument));

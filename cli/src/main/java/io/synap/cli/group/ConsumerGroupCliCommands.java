@@ -4,13 +4,13 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.result;
 import static io.synap.cli.command.CliResultPrinter.rows;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Plural;
 import java.time.Duration;
 import java.util.Map;
 
@@ -102,7 +102,8 @@ public final class ConsumerGroupCliCommands {
                 .with(CliParameter.number("--generation N", "generation", "The member's last known generation."))
                 .calls(
                         "group.heartbeat",
-                        done(response -> "generation " + response.get("generation").integer())
+                        done(response -> "generation "
+                                        + response.get("generation").integer())
                                 .okIf(response -> response.get("rebalanced").isNull()
                                         || !response.get("rebalanced").flag()));
         group.command("assignment", "Show the partitions of a member in the current generation.", GROUP, MEMBER)

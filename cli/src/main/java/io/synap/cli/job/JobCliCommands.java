@@ -36,7 +36,12 @@ public final class JobCliCommands {
             PAYLOAD,
             CliParameter.time("--jitter TIME", "jitter_ms", "Maximum jitter that is added to a tick."),
             CliParameter.choice(
-                    "--missed POLICY", "missed", "Catch-up policy for missed ticks: skip, one or all.", "skip", "one", "all"),
+                    "--missed POLICY",
+                    "missed",
+                    "Catch-up policy for missed ticks: skip, one or all.",
+                    "skip",
+                    "one",
+                    "all"),
             CliParameter.number(
                     "--missed-max COUNT", "missed_max", "Maximum number of missed ticks to run with --missed all."),
             CliParameter.time("--late-max TIME", "late_ms_max", "Maximum delay before a tick counts as missed."));
@@ -44,8 +49,9 @@ public final class JobCliCommands {
     private JobCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup jobs =
-                new CliCommandGroup("jobs", "Run jobs on demand or on a schedule, and view their history.").add(schedules());
+        CliCommandGroup jobs = new CliCommandGroup(
+                        "jobs", "Run jobs on demand or on a schedule, and view their history.")
+                .add(schedules());
         jobs.command("list", "List the job types.")
                 .lists("jobs.list", new TableColumns("type", "handler", "waiting", "running", "dead_letters"));
         jobs.command("create", "Create a job type. The secret of a webhook is shown only here.", TYPE)

@@ -6,7 +6,6 @@ import static io.synap.cli.command.CliResultPrinter.field;
 import static io.synap.cli.command.CliResultPrinter.number;
 import static io.synap.cli.command.CliResultPrinter.result;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommand;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
@@ -23,6 +22,7 @@ import io.synap.cli.output.PlainTextFormatter;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import io.synap.protocol.text.Durations;
+import io.synap.protocol.text.Plural;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -43,7 +43,8 @@ final class AiProviderCliCommands {
         ai.command("breakers", "Show the circuit breakers of the providers.")
                 .calls(
                         "logs.list_breakers",
-                        (run, response) -> LogProjectCliCommands.print(run, response, List.of(Map.entry("breakers", breakers))));
+                        (run, response) ->
+                                LogProjectCliCommands.print(run, response, List.of(Map.entry("breakers", breakers))));
         ai.command("reset-breakers", "Close the circuit breakers.")
                 .with(CliParameter.text("--provider NAME", "provider", "Reset only this provider's circuit breaker."))
                 .calls("logs.reset_breakers", done("OK"));

@@ -32,7 +32,10 @@ final class AlertCliCommands {
             CliParameter.text("--level LEVEL", "level", "Only records of at least this level."),
             CliParameter.pairs(
                     "--filter NAME=VALUE", "filters", "Filter on records, such as source=web; can be repeated."),
-            CliParameter.texts("--group-by LABEL", "group_by", "Raise a separate alert for each value of this label; can be repeated."),
+            CliParameter.texts(
+                    "--group-by LABEL",
+                    "group_by",
+                    "Raise a separate alert for each value of this label; can be repeated."),
             CliParameter.time("--window TIME", "window_ms", "Evaluation window."),
             CliParameter.decimal("--threshold NUMBER", "threshold", "Threshold for the value."),
             AnomalyCliCommands.SENSITIVITY,
@@ -42,8 +45,8 @@ final class AlertCliCommands {
             CliParameter.text(
                     "--metric WORD",
                     "metric",
-                    "For --type requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop, memory,"
-                            + " data, disk, error_rate, regression or custom.NAME."),
+                    "For --type requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop,"
+                            + " memory, data, disk, error_rate, regression or custom.NAME."),
             CliParameter.number("--min-count COUNT", "min_count", "Minimum number of requests in the window."),
             CliParameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
             CliParameter.time("--interval TIME", "interval_ms", "Evaluation interval."),
@@ -62,7 +65,8 @@ final class AlertCliCommands {
             CliParameter.text("--routing-key KEY", "routing_key", "PagerDuty integration key."),
             CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
             CliParameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
-            CliParameter.number("--attempts COUNT", "attempts_max", "Maximum attempts before a notification is dead-lettered."),
+            CliParameter.number(
+                    "--attempts COUNT", "attempts_max", "Maximum attempts before a notification is dead-lettered."),
             CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."));
 
     private AlertCliCommands() {}

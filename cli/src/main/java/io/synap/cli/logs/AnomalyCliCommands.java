@@ -15,7 +15,12 @@ import java.util.Map;
 /** The commands that find anomalies and correlations, and that put logs on one timeline. Stateless. */
 final class AnomalyCliCommands {
     static final CliParameter<String> SENSITIVITY = CliParameter.choice(
-            "--sensitivity LEVEL", "sensitivity", "Detection sensitivity: low, medium or high.", "low", "medium", "high");
+            "--sensitivity LEVEL",
+            "sensitivity",
+            "Detection sensitivity: low, medium or high.",
+            "low",
+            "medium",
+            "high");
     private static final CliParameter<List<String>> PROJECTS =
             CliParameter.texts("--with PROJECT", "projects", "An additional project to include; can be repeated.");
     private static final CliParameter<Boolean> ERRORS = CliParameter.flag("--errors", "", "Only pairs with errors.");
@@ -54,7 +59,9 @@ final class AnomalyCliCommands {
                                 "latency"),
                         CliParameter.time("--window TIME", "window_ms", "Compare counts in windows of this length."),
                         CliParameter.time(
-                                "--history TIME", "history_ms", "Length of the baseline period before the time range; default: 28d."),
+                                "--history TIME",
+                                "history_ms",
+                                "Length of the baseline period before the time range; default: 28d."),
                         CliParameter.text(
                                 "--session NAME", "session", "The attribute that names a session; default: trace_id."))
                 .with(LogReadCliCommands.filters())
@@ -66,9 +73,15 @@ final class AnomalyCliCommands {
         logs.command("correlations", "Find correlated patterns.", PROJECT, PROJECTS, ERRORS, SENSITIVITY)
                 .with(
                         CliParameter.choice(
-                                "--by WHAT", "by", "Correlate by pattern, source or project.", "pattern", "source", "project"),
+                                "--by WHAT",
+                                "by",
+                                "Correlate by pattern, source or project.",
+                                "pattern",
+                                "source",
+                                "project"),
                         CliParameter.flag("--across", "across", "Only pairs from different sources or projects."),
-                        CliParameter.time("--lag TIME", "lag_ms", "Maximum lag between correlated events; default: 1m."),
+                        CliParameter.time(
+                                "--lag TIME", "lag_ms", "Maximum lag between correlated events; default: 1m."),
                         CliParameter.number("--support N", "support_min", "Minimum support of a pair; default: 3."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)

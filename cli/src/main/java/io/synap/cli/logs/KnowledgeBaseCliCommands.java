@@ -2,7 +2,6 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
 
-import io.synap.protocol.text.Plural;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -18,6 +17,7 @@ import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

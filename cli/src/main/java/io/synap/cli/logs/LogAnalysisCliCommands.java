@@ -24,7 +24,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** The CLI commands for log analyses and bottlenecks. Stateless. */
 final class LogAnalysisCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliParameter<Boolean> HARD = CliParameter.flag("--hard", "hard", "Permanently delete the analysis and its result.");
+    private static final CliParameter<Boolean> HARD =
+            CliParameter.flag("--hard", "hard", "Permanently delete the analysis and its result.");
     private static final List<CliParameter<?>> FILTERS = List.of(
             CliParameter.text("--from TIME", "from", "Only records from this time on, such as 2026-01-31T12:00:00Z."),
             CliParameter.text("--to TIME", "to", "Only records before this time."),

@@ -70,8 +70,7 @@ final class LogBatchSender {
                 if (isInDoubt) {
                     resends++;
                     totals.merge("resent", (long) lines.size(), Long::sum);
-                    run.output()
-                            .note(e.code() + "; lines resent (duplicates are possible): " + lines.size());
+                    run.output().note(e.code() + "; lines resent (duplicates are possible): " + lines.size());
                 } else if (isFirst) {
                     run.output().note("waiting: " + e.detail());
                 }

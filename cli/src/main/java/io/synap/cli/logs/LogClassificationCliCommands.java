@@ -55,7 +55,8 @@ final class LogClassificationCliCommands {
                 .with(
                         CliParameter.content("MESSAGE", "message", "The log entry; @FILE, or - for standard input."),
                         CliParameter.text("--level LEVEL", "level", "Log level; default: parsed from the message."),
-                        CliParameter.content("--rules RULES", "text", "Rules to use instead of the project's rules, as @FILE."))
+                        CliParameter.content(
+                                "--rules RULES", "text", "Rules to use instead of the project's rules, as @FILE."))
                 .calls("logs.classify", LogClassificationCliCommands::print);
         classes.command(
                         "rules",
@@ -82,7 +83,8 @@ final class LogClassificationCliCommands {
         classes.command("undo", "Remove the correction of a pattern.", PROJECT, ID)
                 .calls(
                         "logs.undo_correction",
-                        CliResultPrinter.done(result -> result.get("deleted").flag() ? "OK" : "the pattern has no correction"));
+                        CliResultPrinter.done(
+                                result -> result.get("deleted").flag() ? "OK" : "the pattern has no correction"));
         classes.command("corrections", "List the corrections, the latest first.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists(
                         "logs.list_corrections",

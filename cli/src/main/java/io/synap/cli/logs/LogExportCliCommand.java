@@ -33,18 +33,25 @@ final class LogExportCliCommand {
             CliParameter.text("--analysis ID", "", "Export this analysis, in place of the project's records.");
     private static final List<CliParameter<?>> ANALYSIS_OPTIONS = List.of(
             CliParameter.text(
-                    "--table TABLE", "table", "Analysis table to export: records, patterns, anomalies, timeline and others."),
+                    "--table TABLE",
+                    "table",
+                    "Analysis table to export: records, patterns, anomalies, timeline and others."),
             CliParameter.flag(
                     "--partial", "partial", "Export the remaining records of an analysis even if some have expired."));
     private static final List<CliParameter<?>> RECORD_OPTIONS = Stream.concat(
                     LogReadCliCommands.filters().stream(),
                     Stream.of(
-                            CliParameter.text("--query QUERY", "q", "Only records that match this query, in the syntax of 'logs search'."),
+                            CliParameter.text(
+                                    "--query QUERY",
+                                    "q",
+                                    "Only records that match this query, in the syntax of 'logs search'."),
                             CliParameter.text("--source ID", "source", "Only records of this source or file.")))
             .toList();
     private static final List<CliParameter<?>> CSV_OPTIONS = List.of(
-            CliParameter.text("--columns NAMES", "columns", "CSV columns, such as time,level,message,attributes.status."),
-            CliParameter.choice("--delimiter NAME", "delimiter", "CSV delimiter: comma or semicolon.", "comma", "semicolon"),
+            CliParameter.text(
+                    "--columns NAMES", "columns", "CSV columns, such as time,level,message,attributes.status."),
+            CliParameter.choice(
+                    "--delimiter NAME", "delimiter", "CSV delimiter: comma or semicolon.", "comma", "semicolon"),
             CliParameter.flag("--bom", "bom", "Start CSV with a byte order mark."),
             CliParameter.flag("--excel", "excel", "Like --bom, and also truncate cells that are too long for Excel."));
 
@@ -87,7 +94,8 @@ final class LogExportCliCommand {
         String extension =
                 file.toString().substring(file.toString().lastIndexOf('.') + 1).toLowerCase(Locale.ROOT);
         String format = run.find(FORMAT).orElse(FORMATS.contains(extension) ? extension : "csv");
-        if (!run.has(ANALYSIS) && (format.equals("html") || ANALYSIS_OPTIONS.stream().anyMatch(run::has))) {
+        if (!run.has(ANALYSIS)
+                && (format.equals("html") || ANALYSIS_OPTIONS.stream().anyMatch(run::has))) {
             throw run.usageError("html, --table and --partial need --analysis ID; 'logs analyses list' shows the ids");
         }
         if (run.has(ANALYSIS) && RECORD_OPTIONS.stream().anyMatch(run::has)) {

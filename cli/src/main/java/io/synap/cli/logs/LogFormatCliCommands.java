@@ -32,7 +32,10 @@ final class LogFormatCliCommands {
                     "--pattern PATTERN", "pattern", "Layout of a line, such as '%%{time} [%%{level}] %%{message}'."),
             CliParameter.pairs(
                     "--field ROLE=NAME", "fields", "Field of JSON, logfmt or CSV, such as time=when; can be repeated."),
-            CliParameter.text("--time-layout LAYOUT", "time_layout", "Timestamp layout in strftime syntax; default: auto-detected."),
+            CliParameter.text(
+                    "--time-layout LAYOUT",
+                    "time_layout",
+                    "Timestamp layout in strftime syntax; default: auto-detected."),
             CliParameter.text(
                     "--entry-start PATTERN", "entry_start", "Pattern for the first line of a multiline entry."),
             CliParameter.pairs(

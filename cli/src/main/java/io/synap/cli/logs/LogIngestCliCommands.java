@@ -1,6 +1,5 @@
 package io.synap.cli.logs;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
@@ -12,6 +11,7 @@ import io.synap.cli.command.InputLineReader;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Plural;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -79,8 +79,8 @@ final class LogIngestCliCommands {
         Value stored;
         try (InputStream in = CliValueReader.open(file, run.context().in());
                 ProgressBar progress = run.output().progress("upload", size)) {
-            BodyPublisher body =
-                    BodyPublishers.ofInputStream(() -> boundedWithProgress(in, size == 0 ? Long.MAX_VALUE : size, progress));
+            BodyPublisher body = BodyPublishers.ofInputStream(
+                    () -> boundedWithProgress(in, size == 0 ? Long.MAX_VALUE : size, progress));
             // With a Content-Length, the server can reject an oversized file before it is sent.
             stored = CliHttpClient.upload(
                     run,
@@ -91,7 +91,8 @@ final class LogIngestCliCommands {
         run.output()
                 .done(
                         stored,
-                        stored.get("status").text() + ", " + Plural.of(stored.get("lines").integer(), "line") + ", id "
+                        stored.get("status").text() + ", "
+                                + Plural.of(stored.get("lines").integer(), "line") + ", id "
                                 + stored.get("id").text());
         if (!stored.get("warnings").isNull()) {
             stored.get("warnings").elements().forEach(each -> run.output().note(each.text()));

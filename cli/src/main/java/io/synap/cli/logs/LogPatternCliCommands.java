@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
 /** The CLI commands for a project's log patterns. Stateless. */
 final class LogPatternCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliParameter<Boolean> UNDO = CliParameter.flag("--undo", "", "Undo an earlier use of this command.");
+    private static final CliParameter<Boolean> UNDO =
+            CliParameter.flag("--undo", "", "Undo an earlier use of this command.");
     private static final CliParameter<Long> VARIABLE = CliParameter.number(
             "--variable N", "variable", "Index of the variable, starting at 1. If omitted, undoes a merge.");
     private static final CliResultPrinter EDITED = CliResultPrinter.done(
@@ -29,7 +30,8 @@ final class LogPatternCliCommands {
                 .with(
                         LogReadCliCommands.level("severity__gte"),
                         CliParameter.flag("--ignored", "ignored", "List the ignored patterns."),
-                        CliParameter.text("--order-by FIELD", "order_by", "Sort field, such as last_seen_ms; default: count."),
+                        CliParameter.text(
+                                "--order-by FIELD", "order_by", "Sort field, such as last_seen_ms; default: count."),
                         CliParameter.choice("--order ORDER", "order", "asc or desc.", "asc", "desc"))
                 .lists("logs.list_patterns", new TableColumns("id", "count", "severity", "name", "template"));
         addFind(patterns);

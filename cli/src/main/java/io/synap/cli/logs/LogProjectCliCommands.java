@@ -20,19 +20,21 @@ public final class LogProjectCliCommands {
     static final CliParameter<String> PROJECT = CliParameter.text("PROJECT", "project", "");
     static final CliParameter<String> SEARCH =
             CliParameter.text("--search WORDS", "search", "Only results that contain all these words.");
-    static final CliParameter<Boolean> DELETED =
-            CliParameter.flag("--deleted", "deleted", "List soft-deleted items.");
+    static final CliParameter<Boolean> DELETED = CliParameter.flag("--deleted", "deleted", "List soft-deleted items.");
 
     static final CliParameter<Boolean> HARD =
             CliParameter.flag("--hard", "hard", "Delete permanently, including all associated data.");
     private static final List<CliParameter<?>> SETTINGS = List.of(
             CliParameter.text("--name TEXT", "name", "Display name."),
             CliParameter.text("--description TEXT", "description", "Description of the project."),
-            CliParameter.text("--time-zone ZONE", "time_zone", "Time zone for timestamps without one, such as Europe/Berlin."),
+            CliParameter.text(
+                    "--time-zone ZONE", "time_zone", "Time zone for timestamps without one, such as Europe/Berlin."),
             CliParameter.time("--keep-for TIME", "retention_ms", "Retention time; 0s for no limit."),
             CliParameter.size("--keep-bytes SIZE", "retention_bytes", "Retention size, compressed; 0 for no limit."),
             CliParameter.size(
-                    "--memory-bytes SIZE", "memory_bytes", "Memory budget for records; older ones move to disk. 0 keeps all in memory."));
+                    "--memory-bytes SIZE",
+                    "memory_bytes",
+                    "Memory budget for records; older ones move to disk. 0 keeps all in memory."));
 
     private LogProjectCliCommands() {}
 
@@ -77,7 +79,12 @@ public final class LogProjectCliCommands {
         projects.command("change", "Change the settings of a project.", PROJECT)
                 .with(SETTINGS)
                 .calls("logs.update_project", done("OK"));
-        projects.command("delete", "Soft-delete a project, or delete it permanently with --hard.", PROJECT, HARD, ConfirmationPrompt.YES)
+        projects.command(
+                        "delete",
+                        "Soft-delete a project, or delete it permanently with --hard.",
+                        PROJECT,
+                        HARD,
+                        ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
         projects.command("restore", "Restore a soft-deleted project.", PROJECT)
                 .calls("logs.restore_project", done("OK"));

@@ -52,15 +52,7 @@ final class LogReadCliCommands {
 
     static CliParameter<String> level(String field) {
         return CliParameter.choice(
-                "--level LEVEL",
-                field,
-                "Minimum log level.",
-                "trace",
-                "debug",
-                "info",
-                "warn",
-                "error",
-                "fatal");
+                "--level LEVEL", field, "Minimum log level.", "trace", "debug", "info", "warn", "error", "fatal");
     }
 
     static void addTo(CliCommandGroup logs) {

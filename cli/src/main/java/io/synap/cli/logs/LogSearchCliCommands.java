@@ -16,9 +16,16 @@ import java.util.List;
 /** The commands that use the search index. Stateless. */
 final class LogSearchCliCommands {
     private static final CliParameter<String> QUERY = CliParameter.text(
-            "[QUERY]", "q", "Words, \"a phrase\", prefix*, field:value, OR, NOT and parentheses; default: all records.");
+            "[QUERY]",
+            "q",
+            "Words, \"a phrase\", prefix*, field:value, OR, NOT and parentheses; default: all records.");
     private static final CliParameter<String> MODE = CliParameter.choice(
-            "--mode MODE", "mode", "text (full-text search), meaning (semantic search) or both.", "text", "meaning", "both");
+            "--mode MODE",
+            "mode",
+            "text (full-text search), meaning (semantic search) or both.",
+            "text",
+            "meaning",
+            "both");
     private static final CliParameter<Duration> SINCE =
             CliParameter.time("--since TIME", "last_ms", "Start this long ago, such as 10m.");
     private static final List<CliParameter<?>> RANGE =
@@ -43,7 +50,8 @@ final class LogSearchCliCommands {
                 .with(FILTERS)
                 .with(RANGE)
                 .with(
-                        CliParameter.time("--step TIME", "step_ms", "Bucket width; default: chosen for up to 100 buckets."),
+                        CliParameter.time(
+                                "--step TIME", "step_ms", "Bucket width; default: chosen for up to 100 buckets."),
                         CliParameter.text("--by FIELD", "by", "The field to group by; default: level."))
                 .runs(run -> printTable(
                         run,
@@ -62,7 +70,8 @@ final class LogSearchCliCommands {
                 .with(FILTERS)
                 .with(RANGE)
                 .with(CliParameter.number("-n, --limit N", "limit", "Maximum number of values; default: 10."))
-                .runs(run -> printTable(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
+                .runs(run ->
+                        printTable(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
         logs.command("index", "Show the status of a project's search index.", PROJECT)
                 .calls("logs.index_status", CliResultPrinter.result());
         logs.add(savedSearches());

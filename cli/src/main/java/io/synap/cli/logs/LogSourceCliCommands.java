@@ -53,7 +53,8 @@ final class LogSourceCliCommands {
                                 "Initial read position in the file: beginning or end.",
                                 "beginning",
                                 "end"),
-                        CliParameter.text("--command NAME", "command", "Name of a command in the server setting logs.commands."),
+                        CliParameter.text(
+                                "--command NAME", "command", "Name of a command in the server setting logs.commands."),
                         CliParameter.text("--url URL", "url", "Address to poll."),
                         CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each poll; can be repeated."),
                         CliParameter.time(

@@ -17,8 +17,8 @@ import java.util.Map;
 
 /** The CLI commands for share links. Stateless. */
 final class ShareLinkCliCommands {
-    private static final CliParameter<Boolean> PASSWORD = CliParameter.flag(
-            "--password", "", "Protect the link with a password, from a prompt or standard input.");
+    private static final CliParameter<Boolean> PASSWORD =
+            CliParameter.flag("--password", "", "Protect the link with a password, from a prompt or standard input.");
 
     private ShareLinkCliCommands() {}
 

@@ -23,15 +23,25 @@ final class TicketCliCommands {
     static void addTo(CliCommandGroup logs) {
         logs.command("context", "Show an analysis for a language model, within a token budget.", PROJECT)
                 .with(
-                        CliParameter.text("--analysis ID", "analysis", "Analysis ID; default: the last completed analysis."),
-                        CliParameter.choice("--tier TIER", "tier", "Level of detail: minimal, standard or full; default: standard.", "minimal", "standard", "full"),
+                        CliParameter.text(
+                                "--analysis ID", "analysis", "Analysis ID; default: the last completed analysis."),
+                        CliParameter.choice(
+                                "--tier TIER",
+                                "tier",
+                                "Level of detail: minimal, standard or full; default: standard.",
+                                "minimal",
+                                "standard",
+                                "full"),
                         CliParameter.text("--cursor CURSOR", "cursor", "Cursor from the previous response."))
                 .calls("logs.context", CliResultPrinter.result());
         CliCommandGroup tickets =
                 new CliCommandGroup("tickets", "Manage tickets, which keep a copy of their evidence.");
         tickets.command("create", "Create a ticket.", PROJECT, CliParameter.text("TITLE", "title", ""), SEVERITY)
                 .with(
-                        CliParameter.text("--description TEXT", "description", "Description of the problem and the proposed action."),
+                        CliParameter.text(
+                                "--description TEXT",
+                                "description",
+                                "Description of the problem and the proposed action."),
                         CliParameter.text("--analysis ID", "analysis", "Attach the findings of this analysis."),
                         CliParameter.texts("--pattern ID", "patterns", "Attach this pattern; can be repeated."),
                         CliParameter.text("--id ID", "id", "Ticket ID; default: random."))

@@ -39,18 +39,24 @@ public final class ApiTrafficCliCommands {
         api.command("windows", "List each endpoint's metrics per time window, the newest first.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
-                .lists("monitor.list_metrics", withMetricColumns(withEndpointColumns(new TableColumns().column("start", "windowStart"))));
+                .lists(
+                        "monitor.list_metrics",
+                        withMetricColumns(withEndpointColumns(new TableColumns().column("start", "windowStart"))));
         api.command("sum", "Aggregate a time range, by default the last hour, as a series and in total.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
                 .calls("monitor.get_aggregate", ApiTrafficCliCommands::printAggregate);
-        api.command("endpoints", "List traffic by endpoint for a time range, by default the last hour, the busiest first.")
+        api.command(
+                        "endpoints",
+                        "List traffic by endpoint for a time range, by default the last hour, the busiest first.")
                 .with(FILTERS)
                 .with(RANGE)
                 .with(CliParameter.text("--order-by FIELD", "order_by", "Sort field, such as p95Latency or errorRate."))
                 .with(CliParameter.choice("--order WORD", "order", "asc or desc.", "asc", "desc"))
                 .lists("monitor.list_endpoints", withMetricColumns(withEndpointColumns(new TableColumns())));
-        api.command("countries", "List traffic by country for a time range, by default the last hour, the busiest first.")
+        api.command(
+                        "countries",
+                        "List traffic by country for a time range, by default the last hour, the busiest first.")
                 .with(FILTERS)
                 .with(RANGE)
                 .lists(

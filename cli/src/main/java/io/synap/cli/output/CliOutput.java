@@ -64,7 +64,8 @@ public final class CliOutput {
                 if (!elements.isEmpty() && elements.stream().allMatch(Value.Structure.class::isInstance)) {
                     rows(columnsOf(elements), elements);
                 } else {
-                    elements.forEach(element -> writeBuffered(escapeForTerminal(PlainTextFormatter.of(element)) + '\n'));
+                    elements.forEach(
+                            element -> writeBuffered(escapeForTerminal(PlainTextFormatter.of(element)) + '\n'));
                     flush();
                 }
             }
@@ -91,7 +92,8 @@ public final class CliOutput {
             printLine(JsonValueFormatter.of(new Value.Sequence(rows)));
             return;
         }
-        TableFormatter.lines(columns, rows, settings.style(), settings.width()).forEach(each -> writeBuffered(each + '\n'));
+        TableFormatter.lines(columns, rows, settings.style(), settings.width())
+                .forEach(each -> writeBuffered(each + '\n'));
         flush();
     }
 

@@ -68,7 +68,9 @@ public final class TableColumns {
                 .map(Column::header)
                 .filter(header -> output.isJson()
                         || !flags.contains(header)
-                        || displayRows.stream().map(row -> row.get(header)).anyMatch(cell -> !cell.isNull() && cell.flag()))
+                        || displayRows.stream()
+                                .map(row -> row.get(header))
+                                .anyMatch(cell -> !cell.isNull() && cell.flag()))
                 .toList();
         output.rows(headers, displayRows);
     }

@@ -39,7 +39,8 @@ public final class BenchmarkCliCommands {
                         CliParameter.time(
                                 "--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
                         CliParameter.number("--clients COUNT", "clients", "Client threads, up to 8; default 1."),
-                        CliParameter.size("--value-size SIZE", "value_bytes", "Value size, up to 4096 bytes; default 64."))
+                        CliParameter.size(
+                                "--value-size SIZE", "value_bytes", "Value size, up to 4096 bytes; default 64."))
                 .runs(BenchmarkCliCommands::run);
         group.command("list", "List the last runs.")
                 .calls(

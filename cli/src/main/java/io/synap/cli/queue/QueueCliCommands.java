@@ -5,7 +5,6 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.field;
 import static io.synap.cli.command.CliResultPrinter.result;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
@@ -21,6 +20,7 @@ import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.text.Plural;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -194,7 +194,8 @@ public final class QueueCliCommands {
                 .with(CliParameter.flag("--force", "force", "Delete the queue even if the server uses it internally."))
                 .calls(
                         "queue.delete",
-                        done(result -> "deleted, with " + Plural.of(result.get("messages").integer(), "message")))
+                        done(result -> "deleted, with "
+                                + Plural.of(result.get("messages").integer(), "message")))
                 .confirm("Delete queue '%s' with its messages?");
     }
 

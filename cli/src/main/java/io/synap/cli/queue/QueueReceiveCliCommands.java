@@ -193,8 +193,12 @@ final class QueueReceiveCliCommands {
 
     /** Pauses before a retry if the failure is transient and the command is following. Otherwise rethrows it. */
     private void retryOrThrow(SynapClientException failure) {
-        boolean isTemporary = failure.kind() == ErrorCode.Kind.UNAVAILABLE || failure.kind() == ErrorCode.Kind.INDETERMINATE;
-        if (!isFollowing || !isTemporary || failure.is(ClientFault.INTERRUPTED) || failure.is(ClientFault.CLIENT_CLOSED)) {
+        boolean isTemporary =
+                failure.kind() == ErrorCode.Kind.UNAVAILABLE || failure.kind() == ErrorCode.Kind.INDETERMINATE;
+        if (!isFollowing
+                || !isTemporary
+                || failure.is(ClientFault.INTERRUPTED)
+                || failure.is(ClientFault.CLIENT_CLOSED)) {
             throw failure;
         }
         output.note(failure.code() + " " + failure.detail() + "; trying again");

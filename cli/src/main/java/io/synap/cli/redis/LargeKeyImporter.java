@@ -119,11 +119,13 @@ final class LargeKeyImporter {
             }
             case RdbValueElement.Counters part
             when hasEvents ->
-                addCommand("XSETID", temporary, part.last(), "ENTRIESADDED", part.added(), "MAXDELETEDID", part.removed());
+                addCommand(
+                        "XSETID", temporary, part.last(), "ENTRIESADDED", part.added(), "MAXDELETEDID", part.removed());
             case RdbValueElement.Counters _ -> addCommand("RESTORE", temporary, 0, DumpPayloadWriter.of(List.of(item)));
             case RdbValueElement.Group part ->
                 addCommand("XGROUP", "CREATE", temporary, part.name(), part.last(), "ENTRIESREAD", part.read());
-            case RdbValueElement.Reader part -> addCommand("XGROUP", "CREATECONSUMER", temporary, part.group(), part.name());
+            case RdbValueElement.Reader part ->
+                addCommand("XGROUP", "CREATECONSUMER", temporary, part.group(), part.name());
             case RdbValueElement.Pending part ->
                 addCommand("XCLAIM", temporary, part.group(), part.reader(), 0, part.id(), "FORCE", "JUSTID")
                         .addAll(List.of("TIME", part.deliveredAt(), "RETRYCOUNT", part.deliveries()));

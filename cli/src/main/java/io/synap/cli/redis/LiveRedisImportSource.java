@@ -50,8 +50,8 @@ final class LiveRedisImportSource implements RedisImportSource {
         int index = 0;
         for (Node node : nodes.all()) {
             // The run ID is part of the identity, because a restart invalidates SCAN cursors.
-            Matcher run =
-                    RUN_ID.matcher(node.tryCall("INFO", "server").map(Value::text).orElse(""));
+            Matcher run = RUN_ID.matcher(
+                    node.tryCall("INFO", "server").map(Value::text).orElse(""));
             identity.append(run.find() ? run.group(1) : UUID.randomUUID()).append(' ');
             for (long number : only.isPresent() ? List.of(only.getAsLong()) : databaseNumbers(node)) {
                 node.select(number);
@@ -87,8 +87,7 @@ final class LiveRedisImportSource implements RedisImportSource {
         } catch (SynapClientException e) {
             if (e.code().equals("NOPERM")) {
                 throw new IllegalArgumentException(
-                        "the Redis user may use neither INFO nor SELECT; end the URL with /0 to import database 0",
-                        e);
+                        "the Redis user may use neither INFO nor SELECT; end the URL with /0 to import database 0", e);
             }
             if (!RedisNodeConnections.isRefusal(e)) {
                 throw e;
@@ -167,7 +166,8 @@ final class LiveRedisImportSource implements RedisImportSource {
     private void readPage(Database database, List<byte[]> names, RedisImporter importer) {
         CliRespConnection redis = database.node.connection;
         if (!supportsExpireTime && !names.isEmpty()) {
-            supportsExpireTime = database.node.tryCall("PEXPIRETIME", names.getFirst()).isPresent();
+            supportsExpireTime =
+                    database.node.tryCall("PEXPIRETIME", names.getFirst()).isPresent();
         }
         for (byte[] name : names) {
             redis.send(List.of(supportsExpireTime ? "PEXPIRETIME" : "PTTL", name));

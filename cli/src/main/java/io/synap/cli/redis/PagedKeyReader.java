@@ -58,7 +58,8 @@ final class PagedKeyReader {
 
     /** The number of items for the next page, from the size of the last one. */
     private int nextPageSize() {
-        pageSize = Math.clamp(pageSize * PAGE_BYTES / Math.max(1, pageBytes), 1, Math.min(2 * pageSize, PAGE_ITEMS_MAX));
+        pageSize =
+                Math.clamp(pageSize * PAGE_BYTES / Math.max(1, pageBytes), 1, Math.min(2 * pageSize, PAGE_ITEMS_MAX));
         pageBytes = 0;
         return pageSize;
     }
@@ -150,7 +151,8 @@ final class PagedKeyReader {
         for (Value each : synap.call("XINFO", "CONSUMERS", name, group).elements()) {
             Map<String, Value> consumer = pairs(each);
             Value reader = field(consumer, "name");
-            RdbValueElement first = new RdbValueElement.Reader(group, bytes(reader), idleToTimestamp(field(consumer, "idle")));
+            RdbValueElement first =
+                    new RdbValueElement.Reader(group, bytes(reader), idleToTimestamp(field(consumer, "idle")));
             byConsumer.put(reader.text(), new ArrayList<>(List.of(first)));
         }
         for (String from = "-"; !from.equals("(" + last); ) {
@@ -160,7 +162,8 @@ final class PagedKeyReader {
                 List<Value> entry = each.elements();
                 Value holder = entry.get(1).isNull() ? new Value.Text("") : entry.get(1);
                 byte[] reader = bytes(holder);
-                byConsumer.computeIfAbsent(
+                byConsumer
+                        .computeIfAbsent(
                                 holder.text(),
                                 _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(group, reader, 0))))
                         .add(new RdbValueElement.Pending(

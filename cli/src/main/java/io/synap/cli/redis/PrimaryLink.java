@@ -81,8 +81,7 @@ final class PrimaryLink implements AutoCloseable {
             receiveSnapshot(primary);
         } catch (SynapClientException e) {
             throw new FollowException(
-                    "Redis at " + address + " did not send its snapshot: " + e.code() + " " + e.detail(),
-                    e);
+                    "Redis at " + address + " did not send its snapshot: " + e.code() + " " + e.detail(), e);
         }
         while (!isClosed) {
             try {

@@ -211,7 +211,13 @@ final class RdbExporter {
         try {
             var _ = synap.receive((payload, length) -> {
                 if (deadline != ABSENT) {
-                    file.writeKey(key.database(), key.name(), withOriginalExpiry(deadline), payload, length, this::withOriginalExpiry);
+                    file.writeKey(
+                            key.database(),
+                            key.name(),
+                            withOriginalExpiry(deadline),
+                            payload,
+                            length,
+                            this::withOriginalExpiry);
                     results.imported++;
                 }
             });
@@ -249,7 +255,8 @@ final class RdbExporter {
                 var _ = synap.call("WATCH", scannedKey.name());
                 String type = synap.call("TYPE", scannedKey.name()).text();
                 long deadline = synap.call("PEXPIRETIME", scannedKey.name()).integer();
-                ImportedKey key = new ImportedKey(scannedKey.database(), scannedKey.name(), withOriginalExpiry(deadline));
+                ImportedKey key =
+                        new ImportedKey(scannedKey.database(), scannedKey.name(), withOriginalExpiry(deadline));
                 boolean isRead = tryWrite(synap, key, type);
                 if ((isUnchanged(synap) || type.equals("stream")) && isRead) {
                     results.imported += file.size() > start.position() ? 1 : 0;

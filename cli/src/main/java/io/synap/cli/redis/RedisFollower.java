@@ -169,7 +169,9 @@ final class RedisFollower {
             if (writesAtTarget >= 0 && writes > writesAtTarget) {
                 throw new FollowException("the source still receives writes");
             }
-            if (primaries.stream().allMatch(each -> each.applier.appliedOffset() >= targetOffsets.getOrDefault(each, Long.MAX_VALUE))
+            if (primaries.stream()
+                            .allMatch(each ->
+                                    each.applier.appliedOffset() >= targetOffsets.getOrDefault(each, Long.MAX_VALUE))
                     && writesAtTarget < 0) {
                 writesAtTarget = writes();
             }

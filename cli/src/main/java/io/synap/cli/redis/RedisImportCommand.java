@@ -1,6 +1,5 @@
 package io.synap.cli.redis;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliCredentials;
 import io.synap.cli.command.CliInvocation;
@@ -17,6 +16,7 @@ import io.synap.client.error.SynapClientException;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,10 +48,14 @@ public final class RedisImportCommand {
                     "replace")
             .withDefault("keep");
     private static final CliParameter<Path> STATE = CliParameter.file(
-                    "--state FILE", "", "Checkpoint file for resuming an interrupted import; default: synap-import.json.")
+                    "--state FILE",
+                    "",
+                    "Checkpoint file for resuming an interrupted import; default: synap-import.json.")
             .withDefault(Path.of("synap-import.json"));
     private static final CliParameter<Path> CA_CERTIFICATES = CliParameter.file(
-            "--source-cacert FILE", "", "CA certificates that sign the certificate of Redis; default: the JVM trust store.");
+            "--source-cacert FILE",
+            "",
+            "CA certificates that sign the certificate of Redis; default: the JVM trust store.");
     private static final CliParameter<Path> CERTIFICATE =
             CliParameter.file("--source-cert FILE", "", "Client certificate for Redis.");
     private static final CliParameter<Path> KEY =
@@ -177,7 +181,8 @@ public final class RedisImportCommand {
             throw run.usageError("'--source-cert' and '--source-cert-key' must be used together");
         }
         TlsFiles tls = new TlsFiles(
-                run.find(CA_CERTIFICATES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
+                run.find(CA_CERTIFICATES),
+                run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
         return connector(run, tls, url.login(), ADVICE);
     }
 

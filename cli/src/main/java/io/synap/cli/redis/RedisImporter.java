@@ -225,7 +225,8 @@ final class RedisImporter {
         for (Sent sent : existing) {
             ValueDigest expected = new ValueDigest();
             sent.items.forEach(expected);
-            recordResult(sent.key, RedisImportTarget.receiveAndCompare(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
+            recordResult(
+                    sent.key, RedisImportTarget.receiveAndCompare(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
         }
     }
 

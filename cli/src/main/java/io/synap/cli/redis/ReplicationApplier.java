@@ -173,7 +173,8 @@ final class ReplicationApplier {
             execute(node, command, _ -> countWrite());
             return;
         }
-        PropagatedCommand probe = isField ? commandOf("HPEXPIRETIME", "", "FIELDS", 1, "") : commandOf("PEXPIRETIME", "");
+        PropagatedCommand probe =
+                isField ? commandOf("HPEXPIRETIME", "", "FIELDS", 1, "") : commandOf("PEXPIRETIME", "");
         probe.words().set(1, command.key());
         if (isField) {
             probe.words().set(4, command.words().get(2));

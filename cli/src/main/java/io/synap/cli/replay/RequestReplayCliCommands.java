@@ -67,8 +67,14 @@ public final class RequestReplayCliCommands {
                 .runs(RequestReplayCliCommands::send);
         replay.command("settings", "Show a project's capture rules and snapshot counts.", PROJECT)
                 .calls("replay.get_settings", CliResultPrinter.result());
-        replay.command("configure", "Set the capture rules, the default target or the ignored paths.", PROJECT, TARGET, IGNORE)
-                .with(CliParameter.json("--rules JSON", "rules", "Capture rules, such as [{\"status\":\"5xx\"},{\"sample\":0.01}]."))
+        replay.command(
+                        "configure",
+                        "Set the capture rules, the default target or the ignored paths.",
+                        PROJECT,
+                        TARGET,
+                        IGNORE)
+                .with(CliParameter.json(
+                        "--rules JSON", "rules", "Capture rules, such as [{\"status\":\"5xx\"},{\"sample\":0.01}]."))
                 .calls("replay.configure", CliResultPrinter.done("OK"));
         return replay;
     }

@@ -64,9 +64,7 @@ public final class CliRespConnection implements AutoCloseable {
         } catch (IOException e) {
             String reason = e instanceof UnknownHostException ? "no such host" : e.getMessage();
             throw SynapClientException.of(
-                    ClientFault.NOT_CONNECTED,
-                    "no Redis protocol at " + server + " (" + reason + "); " + advice,
-                    e);
+                    ClientFault.NOT_CONNECTED, "no Redis protocol at " + server + " (" + reason + "); " + advice, e);
         }
     }
 

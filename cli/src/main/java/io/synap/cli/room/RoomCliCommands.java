@@ -207,6 +207,10 @@ public final class RoomCliCommands {
             request.flag("presence", true);
         }
         return CliSubscriptionPrinter.print(
-                run, "stream.subscribe", request, "following the room; press Ctrl-C to stop", CliEventFormatter::describe);
+                run,
+                "stream.subscribe",
+                request,
+                "following the room; press Ctrl-C to stop",
+                CliEventFormatter::describe);
     }
 }

@@ -66,7 +66,8 @@ public final class ClusterCliCommands {
                 Value limits = member.get("other_limits");
                 for (Value limit : limits.isNull() ? List.<Value>of() : limits.elements()) {
                     run.output()
-                            .note(member.get("name").text() + " has a different limit than the leader, " + limit.text());
+                            .note(member.get("name").text() + " has a different limit than the leader, "
+                                    + limit.text());
                 }
             }
             if (!hasLeader) {
@@ -81,8 +82,8 @@ public final class ClusterCliCommands {
                                 + " remove one");
             }
         }
-        boolean isHealthy =
-                hasLeader && members.stream().allMatch(each -> each.get("answers").flag());
+        boolean isHealthy = hasLeader
+                && members.stream().allMatch(each -> each.get("answers").flag());
         return isHealthy ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 }

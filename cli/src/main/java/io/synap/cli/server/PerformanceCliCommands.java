@@ -30,9 +30,13 @@ public final class PerformanceCliCommands {
     public static CliCommandGroup group() {
         CliCommandGroup performance =
                 new CliCommandGroup("performance", "Compare the server with its thresholds and baselines.");
-        performance.command("show", "Show resources, operations and findings. Exit code 1 if something is over its threshold.")
+        performance
+                .command(
+                        "show",
+                        "Show resources, operations and findings. Exit code 1 if something is over its threshold.")
                 .runs(PerformanceCliCommands::show);
-        performance.command("report", "Print a report with the history, as JSON or HTML.", HTML)
+        performance
+                .command("report", "Print a report with the history, as JSON or HTML.", HTML)
                 .runs(run -> {
                     String path = PATH + "/report?format=" + (run.has(HTML) ? "html" : "json");
                     return CliResultPrinter.raw(
@@ -78,7 +82,8 @@ public final class PerformanceCliCommands {
                 .command(
                         "set",
                         "Set the baseline of an operation's mean latency.",
-                        CliParameter.text("OPERATION", "operation", "Operation name, such as kv.get or custom.checkout_seconds."),
+                        CliParameter.text(
+                                "OPERATION", "operation", "Operation name, such as kv.get or custom.checkout_seconds."),
                         CliParameter.json("MILLISECONDS", "mean_ms", ""))
                 .calls("performance.set_baseline", CliResultPrinter.done("OK"));
         baselines
@@ -121,7 +126,9 @@ public final class PerformanceCliCommands {
                         CliParameter.pairs("--label NAME=VALUE", "labels", "Label of the series; can be repeated."),
                         CliParameter.text("--about TEXT", "help", "Help text of the metric."),
                         CliParameter.json(
-                                "--buckets JSON", "buckets", "Upper bounds of the histogram buckets, such as [0.1,1,10]."))
+                                "--buckets JSON",
+                                "buckets",
+                                "Upper bounds of the histogram buckets, such as [0.1,1,10]."))
                 .calls("performance.record_metric", CliResultPrinter.done("OK"));
         metrics.command("delete", "Delete a metric with all its series. Exit code 1 if it does not exist.", NAME)
                 .calls(

@@ -71,7 +71,8 @@ final class RebalanceCliCommand {
         if (!haveLeaders(run, drainedGroups)) {
             return ExitCodes.NEGATIVE;
         }
-        Value rebalance = request(run, "POST", PATH, "{\"without\":" + drainedGroups + ",\"dry_run\":" + isDryRun + "}");
+        Value rebalance =
+                request(run, "POST", PATH, "{\"without\":" + drainedGroups + ",\"dry_run\":" + isDryRun + "}");
         if (isDryRun) {
             show(run, rebalance);
             return exitCode(rebalance);
@@ -159,7 +160,8 @@ final class RebalanceCliCommand {
             last = next;
         }
         noteObstacles(run, last);
-        String suffix = last.get("state").text().equals("cancelled") ? "; it was cancelled" : "; other shards cannot be moved";
+        String suffix =
+                last.get("state").text().equals("cancelled") ? "; it was cancelled" : "; other shards cannot be moved";
         run.output()
                 .done(
                         last,

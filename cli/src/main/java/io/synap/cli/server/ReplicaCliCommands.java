@@ -21,7 +21,8 @@ public final class ReplicaCliCommands {
     private static final CliParameter<Boolean> REPLACE = CliParameter.flag(
             "--replace",
             "replace",
-            "Replace local data whose history is unrelated to the primary's; the old data is moved to a backup directory.");
+            "Replace local data whose history is unrelated to the primary's; the old data is moved to a backup"
+                    + " directory.");
 
     private ReplicaCliCommands() {}
 

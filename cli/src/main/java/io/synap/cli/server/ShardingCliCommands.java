@@ -23,8 +23,8 @@ final class ShardingCliCommands {
     /** The migration timeout, which must cover copying an entire shard. */
     private static final Duration MOVE_TIME_MAX = Duration.ofHours(1);
 
-    private static final CliParameter<String> NODES =
-            CliParameter.text("NODES", "nodes", "The group's members in the format of cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
+    private static final CliParameter<String> NODES = CliParameter.text(
+            "NODES", "nodes", "The group's members in the format of cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
     private static final CliParameter<Long> GROUP = CliParameter.number("GROUP", "group", "The number of the group.");
     private static final CliParameter<Long> SHARD =
             CliParameter.number("SHARD", "shard", "Shard number, 0 to 63: the hash slot divided by 256.");
@@ -142,7 +142,10 @@ final class ShardingCliCommands {
     private static int move(CliInvocation run) {
         String body = "{\"shard\":" + run.get(SHARD) + ",\"group\":" + run.get(GROUP) + "}";
         Value result = CliHttpClient.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
-        run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group already owns the shard");
+        run.output()
+                .done(
+                        result,
+                        result.get("changed").flag() ? "the shard has moved" : "the group already owns the shard");
         return ExitCodes.OK;
     }
 }

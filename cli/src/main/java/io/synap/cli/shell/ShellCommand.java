@@ -69,7 +69,8 @@ public final class ShellCommand {
         return result;
     }
 
-    private static int runInteractive(CliInvocation run, Function<CliContext, CommandLine> commands) throws IOException {
+    private static int runInteractive(CliInvocation run, Function<CliContext, CommandLine> commands)
+            throws IOException {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
             CliContext context = nestedContext(run, new TerminalInfo(false, true, true, terminal::getWidth));

@@ -4,7 +4,6 @@ import static io.synap.cli.command.CliResultPrinter.done;
 import static io.synap.cli.command.CliResultPrinter.result;
 import static io.synap.cli.command.CliResultPrinter.rows;
 
-import io.synap.protocol.text.Plural;
 import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliPageFetcher;
@@ -16,6 +15,7 @@ import io.synap.cli.event.StreamCliOptions;
 import io.synap.cli.output.PlainTextFormatter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import io.synap.protocol.text.Plural;
 import java.util.List;
 
 /** The CLI commands for partitioned topics. Stateless. */
@@ -45,8 +45,8 @@ public final class TopicCliCommands {
                 .with(StreamCliOptions.RETENTION)
                 .calls(
                         "topic.create",
-                        done(created ->
-                                "created with " + Plural.of(created.get("num_partitions").integer(), "partition")));
+                        done(created -> "created with "
+                                + Plural.of(created.get("num_partitions").integer(), "partition")));
         addEvents(topic);
         topic.command("list", "List the names of all topics.")
                 .runs(run ->

@@ -32,7 +32,9 @@ public final class Decoding {
         return value;
     }
 
-    private static SynapClientException codecFailure(Supplier<String> description, String reason, @Nullable Throwable cause) {
-        return SynapClientException.of(ClientFault.CODEC_FAILED, description.get() + " cannot be decoded: " + reason, cause);
+    private static SynapClientException codecFailure(
+            Supplier<String> description, String reason, @Nullable Throwable cause) {
+        return SynapClientException.of(
+                ClientFault.CODEC_FAILED, description.get() + " cannot be decoded: " + reason, cause);
     }
 }

@@ -70,7 +70,8 @@ public final class Hashes<V> {
 
     /** All fields whose names are text; empty if the key does not exist. */
     public CompletionStage<Map<String, V>> getAll(String key) {
-        return commandSender.call(GETALL, CollectionCommandSender.key(key), result -> commandSender.fields(result.get("fields")));
+        return commandSender.call(
+                GETALL, CollectionCommandSender.key(key), result -> commandSender.fields(result.get("fields")));
     }
 
     /** Returns how many of the fields existed. */

@@ -68,7 +68,10 @@ public final class Lists<V> {
 
     private Call.Undo<Value> restoreWith(Command push, String key) {
         return lateResult -> commandSender.restore(
-                push, key, "values", CollectionCommandSender.poppedItems(lateResult).reversed());
+                push,
+                key,
+                "values",
+                CollectionCommandSender.poppedItems(lateResult).reversed());
     }
 
     /**

@@ -25,12 +25,14 @@ public final class RedisCalls {
 
     /** Executes a command, such as {@code call("PFADD", "visitors", "ann")}, and returns its reply. */
     public CompletionStage<Value> call(String... command) {
-        return commandSender.call(CALL, Arguments.none().texts("args", List.of(command)), result -> result.get("result"));
+        return commandSender.call(
+                CALL, Arguments.none().texts("args", List.of(command)), result -> result.get("result"));
     }
 
     /** Like {@link #call}, for a read-only command, which a replica can also serve. */
     public CompletionStage<Value> read(String... command) {
-        return commandSender.call(CALL_RO, Arguments.none().texts("args", List.of(command)), result -> result.get("result"));
+        return commandSender.call(
+                CALL_RO, Arguments.none().texts("args", List.of(command)), result -> result.get("result"));
     }
 
     /** Runs a Lua script atomically, and returns its result. */

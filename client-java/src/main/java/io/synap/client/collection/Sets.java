@@ -52,7 +52,8 @@ public final class Sets<V> {
 
     /** Returns all members, in no particular order. */
     public CompletionStage<List<V>> members(String key) {
-        return commandSender.call(MEMBERS, CollectionCommandSender.key(key), result -> commandSender.decodeAll(result.get("members")));
+        return commandSender.call(
+                MEMBERS, CollectionCommandSender.key(key), result -> commandSender.decodeAll(result.get("members")));
     }
 
     /** Removes and returns at most this many random members. */
@@ -62,7 +63,8 @@ public final class Sets<V> {
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> commandSender.decodeAll(result.get("members")),
-                lateResult -> commandSender.restore(ADD, key, "members", CollectionCommandSender.poppedItems(lateResult)));
+                lateResult ->
+                        commandSender.restore(ADD, key, "members", CollectionCommandSender.poppedItems(lateResult)));
     }
 
     public CompletionStage<List<V>> intersection(Collection<String> keys) {
@@ -77,7 +79,8 @@ public final class Sets<V> {
 
     /** The members of the first set that are in none of the others. */
     public CompletionStage<List<V>> difference(List<String> keys) {
-        return commandSender.call(DIFF, Arguments.none().texts("keys", keys), result -> commandSender.decodeAll(result.get("members")));
+        return commandSender.call(
+                DIFF, Arguments.none().texts("keys", keys), result -> commandSender.decodeAll(result.get("members")));
     }
 
     public CompletionStage<Long> size(String key) {

@@ -39,7 +39,8 @@ public final class KeyWatch {
 
     /** Starts after an event that this or another process received. */
     public KeyWatch after(String eventCursor) {
-        return new KeyWatch(patterns, Optional.of(KvArgumentChecks.requireNonEmpty("cursor", eventCursor)), version, buffer);
+        return new KeyWatch(
+                patterns, Optional.of(KvArgumentChecks.requireNonEmpty("cursor", eventCursor)), version, buffer);
     }
 
     /**

@@ -103,7 +103,9 @@ public final class Kv<V> {
     public CompletionStage<Void> set(String key, V value, Duration ttl) {
         long millis = KvArgumentChecks.ttlMillis(ttl);
         return caller.call(
-                ClientKvCommands.SET, keyArguments(key).bytes("value", encode(value)).integer("ttl_ms", millis), DONE);
+                ClientKvCommands.SET,
+                keyArguments(key).bytes("value", encode(value)).integer("ttl_ms", millis),
+                DONE);
     }
 
     /** Sets a key if the condition in the options is met. The result tells whether the key was set. */
@@ -133,7 +135,8 @@ public final class Kv<V> {
      * Deletes a key and returns its value. It is not retried after a lost connection, because the value would be lost.
      */
     public CompletionStage<Optional<V>> getDelete(String key) {
-        return caller.call(ClientKvCommands.GET_DELETE, keyArguments(key), payload -> values.removedValueIfAny(key, payload));
+        return caller.call(
+                ClientKvCommands.GET_DELETE, keyArguments(key), payload -> values.removedValueIfAny(key, payload));
     }
 
     /** Returns the value of a key and sets its time to live. */
@@ -169,7 +172,8 @@ public final class Kv<V> {
 
     /** Sets the time to live of a key; false if the key does not exist. */
     public CompletionStage<Boolean> expire(String key, Duration ttl) {
-        return caller.call(ClientKvCommands.EXPIRE, keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
+        return caller.call(
+                ClientKvCommands.EXPIRE, keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
     }
 
     /** Sets the time when a key expires; false if the key does not exist. */
@@ -187,7 +191,8 @@ public final class Kv<V> {
 
     /** Returns when a key expires. */
     public CompletionStage<Expiry> ttl(String key) {
-        return caller.call(ClientKvCommands.TTL, keyArguments(key), payload -> ClientKvBatchRequests.expiry(payload.tree()));
+        return caller.call(
+                ClientKvCommands.TTL, keyArguments(key), payload -> ClientKvBatchRequests.expiry(payload.tree()));
     }
 
     /** Adds 1 to an integer and returns the result. A missing key counts as 0. Fails with NOT_INTEGER or OVERFLOW. */
@@ -215,7 +220,8 @@ public final class Kv<V> {
     public CompletionStage<BigDecimal> incrementFloat(String key, BigDecimal amount) {
         return caller.call(
                 ClientKvCommands.INCREMENT_FLOAT,
-                keyArguments(key).text("amount", Objects.requireNonNull(amount, "amount").toPlainString()),
+                keyArguments(key)
+                        .text("amount", Objects.requireNonNull(amount, "amount").toPlainString()),
                 payload -> new BigDecimal(payload.tree().get("value").text()));
     }
 
@@ -286,7 +292,8 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> copy(String from, String to) {
-        return ClientKvBatchRequests.falseIfKeyExists(caller.call(ClientKvCommands.COPY, moveArguments(from, to), SUCCESS));
+        return ClientKvBatchRequests.falseIfKeyExists(
+                caller.call(ClientKvCommands.COPY, moveArguments(from, to), SUCCESS));
     }
 
     /** Copies a key and replaces an existing target. Fails with KEY_NOT_FOUND if the key does not exist. */

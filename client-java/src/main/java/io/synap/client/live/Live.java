@@ -117,7 +117,8 @@ public final class Live {
         @Override
         public void onError(Throwable reason) {
             boolean isExpected = reason instanceof SynapClientException clientError
-                    && (clientError.is(ClientFault.CLIENT_CLOSED) || (isObserved && clientError.is(ErrorCode.SHARD_MOVING)));
+                    && (clientError.is(ClientFault.CLIENT_CLOSED)
+                            || (isObserved && clientError.is(ErrorCode.SHARD_MOVING)));
             if (!isExpected) {
                 LOG.log(System.Logger.Level.WARNING, "a subscription has ended: {0}", reason.toString());
             }

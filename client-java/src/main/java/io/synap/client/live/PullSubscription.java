@@ -275,11 +275,13 @@ final class PullSubscription<T> implements RevocableSubscription {
     private void onPullFailed(@Nullable Throwable cause) {
         long pause;
         synchronized (this) {
-            boolean closed = cause instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED);
+            boolean closed =
+                    cause instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED);
             if (closed || !(cause instanceof UnavailableException || cause instanceof IndeterminateException)) {
                 pulling = false;
-                failure =
-                        cause == null ? new IllegalStateException("the source returned neither items nor an error") : cause;
+                failure = cause == null
+                        ? new IllegalStateException("the source returned neither items nor an error")
+                        : cause;
                 pause = 0;
             } else {
                 pauseMillis = Math.clamp(2 * pauseMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);

@@ -109,7 +109,8 @@ public final class Logs {
     /** Adds lines in any format. It completes when they are on disk; their records follow a moment later. */
     public CompletionStage<LogReceipt> send(String project, String source, Collection<String> lines) {
         List<String> wellFormed = lines.stream().map(Utf8Text::wellFormed).toList();
-        return call(INGEST, projectArguments(project).text("source", source).texts("lines", wellFormed), LogReceipt::read);
+        return call(
+                INGEST, projectArguments(project).text("source", source).texts("lines", wellFormed), LogReceipt::read);
     }
 
     /** The records of a project, the newest first. */
@@ -124,7 +125,8 @@ public final class Logs {
      * @param limit up to 1,000
      */
     public CompletionStage<SearchPage> search(String project, String query, LogFilter filter, int limit) {
-        Arguments arguments = filter.addTo(projectArguments(project)).text("q", query).integer("limit", limit);
+        Arguments arguments =
+                filter.addTo(projectArguments(project)).text("q", query).integer("limit", limit);
         return call(SEARCH, withCursor(filter.cursor(), arguments), SearchPage::read);
     }
 
@@ -161,7 +163,8 @@ public final class Logs {
         CompletableFuture<Void> end = new CompletableFuture<>();
         Arguments selector = projectArguments(project).text("analysis_id", id);
         Listening listening = Live.forEach(
-                new LivePublisher<>(caller.transport(), executor, SUBSCRIBE_ANALYSES, selector, 16, PlainEvents.INSTANCE),
+                new LivePublisher<>(
+                        caller.transport(), executor, SUBSCRIBE_ANALYSES, selector, 16, PlainEvents.INSTANCE),
                 event -> {
                     if (event.type().equals("completed") || event.type().equals("error")) {
                         end.complete(null);
@@ -213,7 +216,8 @@ public final class Logs {
 
     /** Rates an entry as helpful or not, which adjusts its score. */
     public CompletionStage<Void> vote(String project, String solutionId, boolean helpful) {
-        return callIgnoringResult(KNOWLEDGE_VOTE, projectArguments(project).text("id", solutionId).flag("helpful", helpful));
+        return callIgnoringResult(
+                KNOWLEDGE_VOTE, projectArguments(project).text("id", solutionId).flag("helpful", helpful));
     }
 
     /** Explains a message or a stack trace. */
@@ -240,7 +244,8 @@ public final class Logs {
                     .text("role", messages.size() % 2 == 0 ? "user" : "assistant")
                     .text("content", text));
         }
-        return callModel(CHAT, projectArguments(project).text("analysis", analysisId).objects("messages", messages));
+        return callModel(
+                CHAT, projectArguments(project).text("analysis", analysisId).objects("messages", messages));
     }
 
     /**
@@ -274,7 +279,8 @@ public final class Logs {
 
     /** Creates a link that shows a completed analysis without a login until its TTL expires. */
     public CompletionStage<Share> share(String project, String analysisId, Duration ttl, Optional<String> password) {
-        Arguments link = projectArguments(project).text("analysis_id", analysisId).integer("expires_in_ms", ttl.toMillis());
+        Arguments link =
+                projectArguments(project).text("analysis_id", analysisId).integer("expires_in_ms", ttl.toMillis());
         password.ifPresent(text -> link.text("password", text));
         return call(CREATE_SHARE, link, Share::read);
     }
@@ -307,7 +313,8 @@ public final class Logs {
         return caller.call(command, arguments, MODEL_WAIT, payload -> Explanation.read(payload.tree()));
     }
 
-    private <T> PagePublisher<T> list(Command command, Arguments selector, LogFilter filter, Function<Value, T> reader) {
+    private <T> PagePublisher<T> list(
+            Command command, Arguments selector, LogFilter filter, Function<Value, T> reader) {
         Arguments all = filter.addTo(selector).integer("limit", PAGE_ROWS);
         return new PagePublisher<>(
                 executor,

@@ -32,7 +32,8 @@ final class ClientQueueArgumentChecks {
 
     static int requireInRange(String parameterName, int value, int min, int max) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(parameterName + " must be from " + min + " to " + max + ", not " + value);
+            throw new IllegalArgumentException(
+                    parameterName + " must be from " + min + " to " + max + ", not " + value);
         }
         return value;
     }

@@ -41,7 +41,8 @@ public final class ConsumeOptions {
 
     /** The consumer's name, shown by the queue for messages in flight. */
     public ConsumeOptions consumer(String name) {
-        return new ConsumeOptions(prefetch, leaseMillis, ClientQueueArgumentChecks.requireNonEmpty("consumer", name), noAck);
+        return new ConsumeOptions(
+                prefetch, leaseMillis, ClientQueueArgumentChecks.requireNonEmpty("consumer", name), noAck);
     }
 
     /** Messages are removed when they are delivered, without an acknowledgement: each is delivered at most once. */

@@ -64,7 +64,9 @@ public final class DeadLetters<T> {
     public CompletionStage<MessageDetail<T>> get(String queue, long messageId) {
         return caller.call(
                 GET,
-                queueArguments(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOAD_ENCODING),
+                queueArguments(queue)
+                        .text("message_id", Long.toString(messageId))
+                        .text("type", ReceivedMessage.PAYLOAD_ENCODING),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
@@ -80,7 +82,9 @@ public final class DeadLetters<T> {
      */
     public CompletionStage<RedriveState> redrive(String queue, DeadLetterFilter filter, RedriveOptions options) {
         return caller.call(
-                REDRIVE, options.writeTo(filter.writeTo(queueArguments(queue))), payload -> RedriveState.of(payload.tree()));
+                REDRIVE,
+                options.writeTo(filter.writeTo(queueArguments(queue))),
+                payload -> RedriveState.of(payload.tree()));
     }
 
     public CompletionStage<RedriveState> redriveState(String queue) {
@@ -103,7 +107,9 @@ public final class DeadLetters<T> {
     /** Removes all dead letters of a queue; returns how many. */
     public CompletionStage<Long> purge(String queue) {
         return caller.call(
-                PURGE, queueArguments(queue).text("scope", PurgeScope.DEAD.text()), QueueResponseDecoder.number("purged"));
+                PURGE,
+                queueArguments(queue).text("scope", PurgeScope.DEAD.text()),
+                QueueResponseDecoder.number("purged"));
     }
 
     private static Arguments queueArguments(String queue) {
@@ -114,6 +120,7 @@ public final class DeadLetters<T> {
         if (messageIds.isEmpty()) {
             throw new IllegalArgumentException("the list of message ids is empty");
         }
-        return queueArguments(queue).texts("ids", messageIds.stream().map(Object::toString).toList());
+        return queueArguments(queue)
+                .texts("ids", messageIds.stream().map(Object::toString).toList());
     }
 }

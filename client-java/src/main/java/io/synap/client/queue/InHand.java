@@ -58,7 +58,8 @@ final class InHand<T> {
         long id = delivery.messageId();
         Held<T> existing = inFlight.get(id);
         if (existing != null) {
-            boolean hangs = existing.state == Held.State.RUNNING && System.nanoTime() - existing.startedNanos > leaseMaxNanos;
+            boolean hangs =
+                    existing.state == Held.State.RUNNING && System.nanoTime() - existing.startedNanos > leaseMaxNanos;
             if (isSame(existing.delivery, delivery) && existing.state != Held.State.WAITING && !hangs) {
                 renew(existing, delivery.receipt(), leaseEndsNanos);
                 existing.isFailureCounted = delivery.deliveryCount() > existing.delivery.deliveryCount();

@@ -85,8 +85,10 @@ public final class PublishOptions {
     /** Adds a header. */
     public PublishOptions header(String name, String value) {
         Map<String, String> updatedHeaders = new LinkedHashMap<>(headers);
-        updatedHeaders.put(ClientQueueArgumentChecks.requireNonEmpty("name", name), Objects.requireNonNull(value, "value"));
-        return new PublishOptions(priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, updatedHeaders);
+        updatedHeaders.put(
+                ClientQueueArgumentChecks.requireNonEmpty("name", name), Objects.requireNonNull(value, "value"));
+        return new PublishOptions(
+                priority, delayMillis, ttlMillis, maxDeliveries, dedupId, orderingKey, updatedHeaders);
     }
 
     Arguments writeTo(Arguments arguments) {

@@ -96,7 +96,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         batch.forEach(each -> receipts.add(each.receipt));
         return call(ACK, Arguments.none(), receipts).handle((settlement, failure) -> {
             if (failure != null) {
-                boolean ended = failure instanceof SynapClientException clientError && clientError.is(ClientFault.CLIENT_CLOSED);
+                boolean ended = failure instanceof SynapClientException clientError
+                        && clientError.is(ClientFault.CLIENT_CLOSED);
                 batch.forEach(each -> onAckRefused(each, failure, !ended));
             } else if (settlement.isComplete()) {
                 heldMessages.removeAll(items(batch));
@@ -175,7 +176,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
                 || isPermanentFailure(reason);
         Arguments extraArguments = Arguments.none();
         if (isPermanent) {
-            failures.add(new Failure<>(inFlight, REJECT, extraArguments.text("error", Utf8Text.wellFormed(truncatedError))));
+            failures.add(
+                    new Failure<>(inFlight, REJECT, extraArguments.text("error", Utf8Text.wellFormed(truncatedError))));
             return;
         }
         List<Held<T>> counted = new ArrayList<>();
@@ -184,8 +186,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         // Releases these messages, because a nack would count a failure for a redelivery that no handler has seen.
         unused(counted);
         if (!uncounted.isEmpty()) {
-            failures.add(
-                    new Failure<>(uncounted, NACK, policy.retry.because(truncatedError).writeTo(extraArguments)));
+            failures.add(new Failure<>(
+                    uncounted, NACK, policy.retry.because(truncatedError).writeTo(extraArguments)));
         }
     }
 
@@ -283,7 +285,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     }
 
     private CompletionStage<Settlement> call(Command command, Arguments extraArguments, List<String> receipts) {
-        Arguments arguments = Arguments.none().text("queue", queue).and(extraArguments).texts("receipts", receipts);
+        Arguments arguments =
+                Arguments.none().text("queue", queue).and(extraArguments).texts("receipts", receipts);
         return workerDependencies.caller().call(command, arguments, QueueResponseDecoder.SETTLEMENT);
     }
 

@@ -96,7 +96,8 @@ public final class Queues<T> {
 
     /** Creates a queue; fails with QUEUE_EXISTS if it exists. */
     public CompletionStage<Void> createNew(String queue, QueueSettings settings) {
-        return caller.call(CREATE_NEW, settings.writeTo(argumentsFor(queue).flag("nx", true)), QueueResponseDecoder.DONE);
+        return caller.call(
+                CREATE_NEW, settings.writeTo(argumentsFor(queue).flag("nx", true)), QueueResponseDecoder.DONE);
     }
 
     /** Removes a queue with all its messages; returns how many there were. */
@@ -142,7 +143,8 @@ public final class Queues<T> {
 
     /** Removes messages; returns how many. */
     public CompletionStage<Long> purge(String queue, PurgeScope scope) {
-        return caller.call(PURGE, argumentsFor(queue).text("scope", scope.text()), QueueResponseDecoder.number("purged"));
+        return caller.call(
+                PURGE, argumentsFor(queue).text("scope", scope.text()), QueueResponseDecoder.number("purged"));
     }
 
     /** Stops deliveries until {@link #resume}. */
@@ -165,7 +167,9 @@ public final class Queues<T> {
     public CompletionStage<MessageDetail<T>> peek(String queue, long messageId) {
         return caller.call(
                 PEEK,
-                argumentsFor(queue).text("message_id", Long.toString(messageId)).text("type", ReceivedMessage.PAYLOAD_ENCODING),
+                argumentsFor(queue)
+                        .text("message_id", Long.toString(messageId))
+                        .text("type", ReceivedMessage.PAYLOAD_ENCODING),
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
@@ -177,7 +181,9 @@ public final class Queues<T> {
     /** Publishes a message with options, such as a priority or a delay. */
     public CompletionStage<Published> publish(String queue, T payload, PublishOptions options) {
         return caller.call(
-                PUBLISH, message(argumentsFor(queue), payload, options), each -> QueueResponseDecoder.published(each.tree()));
+                PUBLISH,
+                message(argumentsFor(queue), payload, options),
+                each -> QueueResponseDecoder.published(each.tree()));
     }
 
     /** Publishes several messages, all or none. */
@@ -292,17 +298,22 @@ public final class Queues<T> {
 
     /** Makes a message a dead letter with this error. */
     public CompletionStage<Void> reject(Delivery<T> delivery, String error) {
-        return caller.call(REJECT, argumentsFor(delivery).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.DONE);
+        return caller.call(
+                REJECT, argumentsFor(delivery).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> rejectAll(Collection<Delivery<T>> deliveries, String error) {
         return caller.call(
-                REJECT, argumentsFor(deliveries).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.SETTLEMENT);
+                REJECT,
+                argumentsFor(deliveries).text("error", Utf8Text.wellFormed(error)),
+                QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> rejectAll(String queue, Collection<String> receipts, String error) {
         return caller.call(
-                REJECT, argumentsFor(queue, receipts).text("error", Utf8Text.wellFormed(error)), QueueResponseDecoder.SETTLEMENT);
+                REJECT,
+                argumentsFor(queue, receipts).text("error", Utf8Text.wellFormed(error)),
+                QueueResponseDecoder.SETTLEMENT);
     }
 
     /** Extends the lease: it ends this long from now. */
@@ -363,7 +374,9 @@ public final class Queues<T> {
     /** Returns a builder for a worker that processes the messages of a queue. */
     public WorkerSetup<T> worker(String queue) {
         return WorkerSetup.of(
-                new QueueWorkerDependencies(caller, executor), ClientQueueArgumentChecks.requireNonEmpty("queue", queue), codec);
+                new QueueWorkerDependencies(caller, executor),
+                ClientQueueArgumentChecks.requireNonEmpty("queue", queue),
+                codec);
     }
 
     private static Arguments argumentsFor(String queue) {

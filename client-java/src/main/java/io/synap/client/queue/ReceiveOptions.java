@@ -49,7 +49,8 @@ public final class ReceiveOptions {
 
     /** The consumer's name, shown by the queue for messages in flight. */
     public ReceiveOptions consumer(String name) {
-        return new ReceiveOptions(max, wait, leaseMillis, ClientQueueArgumentChecks.requireNonEmpty("consumer", name), noAck);
+        return new ReceiveOptions(
+                max, wait, leaseMillis, ClientQueueArgumentChecks.requireNonEmpty("consumer", name), noAck);
     }
 
     /** Messages are removed when they are delivered, without an acknowledgement: each is delivered at most once. */

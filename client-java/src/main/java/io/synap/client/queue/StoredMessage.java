@@ -72,7 +72,10 @@ public record StoredMessage(
                     ClientFault.PROTOCOL_BROKEN, "a dead letter has the unknown reason '" + reason + "'", null);
         }
         return new Death(
-                deathReason, fields.get("deaths").integer(), time(fields, "first_died_ms"), time(fields, "last_died_ms"));
+                deathReason,
+                fields.get("deaths").integer(),
+                time(fields, "first_died_ms"),
+                time(fields, "last_died_ms"));
     }
 
     static Instant time(Value fields, String name) {

@@ -81,8 +81,10 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         }
 
         void open() {
-            Feed opened =
-                    workerDependencies.caller().transport().open(new Feed.Request(SUBSCRIBE, arguments(), options.prefetch()), this);
+            Feed opened = workerDependencies
+                    .caller()
+                    .transport()
+                    .open(new Feed.Request(SUBSCRIBE, arguments(), options.prefetch()), this);
             boolean shouldClose;
             synchronized (this) {
                 feed = opened;

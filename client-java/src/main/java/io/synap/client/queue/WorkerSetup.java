@@ -161,16 +161,21 @@ public final class WorkerSetup<T> {
 
     private Worker start(Handler<Delivery<T>> handler, int batchMax, Duration batchWait) {
         int effectivePrefetch = prefetch > 0 ? prefetch : defaultPrefetch(batchMax);
-        ConsumeOptions consumeOptions = ConsumeOptions.none().prefetch(effectivePrefetch).lease(lease);
+        ConsumeOptions consumeOptions =
+                ConsumeOptions.none().prefetch(effectivePrefetch).lease(lease);
         InHand<T> heldMessages = new InHand<>(leaseMax);
         QueueAcknowledger<T> acknowledger = new QueueAcknowledger<>(
-                workerDependencies, queue, heldMessages, new QueueAcknowledger.Policy(lease.toMillis(), retry, isPermanentFailure, listener));
+                workerDependencies,
+                queue,
+                heldMessages,
+                new QueueAcknowledger.Policy(lease.toMillis(), retry, isPermanentFailure, listener));
         WorkOptions options = WorkOptions.of(concurrency)
                 .withBatches(batchMax, batchWait)
                 .withAhead(effectivePrefetch)
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(HEARTBEATS_PER_LEASE), leaseMax);
-        Handler<Delivery<T>> observed = ObservedHandler.of(workerDependencies.caller(), queue, Delivery::headers, handler);
+        Handler<Delivery<T>> observed =
+                ObservedHandler.of(workerDependencies.caller(), queue, Delivery::headers, handler);
         Worker work = Work.start(
                 new WorkerDeliverySource<>(
                         workerDependencies,

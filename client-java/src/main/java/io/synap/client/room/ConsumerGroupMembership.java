@@ -97,7 +97,10 @@ final class ConsumerGroupMembership {
     void release() {
         long now = System.nanoTime();
         synchronized (refreshLock) {
-            update(Caller.await(groups.joinCooperatively(group, member, sessionTimeout, memberAssignment.generation())), now);
+            update(
+                    Caller.await(
+                            groups.joinCooperatively(group, member, sessionTimeout, memberAssignment.generation())),
+                    now);
         }
         heartbeatNanos = now;
     }

@@ -148,14 +148,18 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             commits.suspend();
             awaitCommits(joined);
             Map<Integer, Long> committed = committed(offsets());
-            boolean missedGeneration = memberAssignment.epoch().isEmpty() && appliedGeneration != 0 && memberAssignment.generation() != appliedGeneration + 1;
+            boolean missedGeneration = memberAssignment.epoch().isEmpty()
+                    && appliedGeneration != 0
+                    && memberAssignment.generation() != appliedGeneration + 1;
             // Computed once, because a late commit response could change the result.
             Set<Integer> stale = new HashSet<>(memberAssignment.revoked());
             stale.addAll(commits.starting());
             allProcessors().forEach(processor -> stale.add(processor.partition()));
             stale.removeIf(partition -> !missedGeneration && !commits.isReset(partition, committed.get(partition)));
             stop(processor -> stale.contains(processor.partition()), true);
-            allProcessors().stream().filter(processor -> stale.contains(processor.partition())).forEach(PartitionProcessor::abandon);
+            allProcessors().stream()
+                    .filter(processor -> stale.contains(processor.partition()))
+                    .forEach(PartitionProcessor::abandon);
             stop(processor -> !memberAssignment.has(processor.partition()), false);
             Set<Integer> continuing = retainedPartitions(memberAssignment);
             continuing.removeAll(stale);
@@ -237,7 +241,10 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                     "partitions of the group " + options.group + " wait until their start offsets are committed");
         }
         Handler<RoomEvent<T>> observed = ObservedHandler.of(
-                options.groups.caller(), memberAssignment.assignment().source(), RoomEvent::headers, Handler.ofOne(handler));
+                options.groups.caller(),
+                memberAssignment.assignment().source(),
+                RoomEvent::headers,
+                Handler.ofOne(handler));
         for (int partition : unstarted) {
             PartitionProcessor<T> processor = new PartitionProcessor<>(this, partition, observed, options);
             synchronized (this) {
@@ -312,7 +319,8 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             // Sends on every iteration, because failed commits are not retried automatically.
             commits.send();
             joined.heartbeatIfDue();
-            isCompleted = Caller.await(commitResponse.toCompletableFuture()
+            isCompleted = Caller.await(commitResponse
+                    .toCompletableFuture()
                     .completeOnTimeout(false, joined.pollInterval().toNanos(), TimeUnit.NANOSECONDS));
         }
     }
@@ -417,7 +425,8 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
 
     @Override
     public WorkerFigures figures() {
-        int busy = (int) allProcessors().stream().filter(PartitionProcessor::isBusy).count();
+        int busy = (int)
+                allProcessors().stream().filter(PartitionProcessor::isBusy).count();
         return new WorkerFigures(handled.sum(), failed.sum(), 0, busy, 0);
     }
 

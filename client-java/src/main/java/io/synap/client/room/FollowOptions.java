@@ -34,13 +34,19 @@ public record FollowOptions(
 
     /** Joins the room as this member, and reports members that join and leave. */
     public FollowOptions as(String who) {
-        return new FollowOptions(from, create, true, Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)), info, buffer);
+        return new FollowOptions(
+                from, create, true, Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)), info, buffer);
     }
 
     /** Joins the room as this member with a JSON document that other members see. */
     public FollowOptions as(String who, String json) {
         return new FollowOptions(
-                from, create, true, Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)), Optional.of(json), buffer);
+                from,
+                create,
+                true,
+                Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)),
+                Optional.of(json),
+                buffer);
     }
 
     public FollowOptions buffer(int events) {

@@ -30,7 +30,8 @@ public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Op
     }
 
     public static GroupSettings ofRoom(String room) {
-        return new GroupSettings(RoomArgumentChecks.requireNonEmpty("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
+        return new GroupSettings(
+                RoomArgumentChecks.requireNonEmpty("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
     }
 
     public GroupSettings strategy(Strategy assignmentStrategy) {

@@ -69,7 +69,8 @@ public final class Groups {
     }
 
     public CompletionStage<GroupInfo> info(String group) {
-        return caller.call(ClientRoomCommands.GROUP_STATS, groupArguments(group), payload -> GroupInfo.read(payload.tree()));
+        return caller.call(
+                ClientRoomCommands.GROUP_STATS, groupArguments(group), payload -> GroupInfo.read(payload.tree()));
     }
 
     /** Joins a group, or renews the session of a member. Partitions may be assigned to other members. */
@@ -163,12 +164,14 @@ public final class Groups {
 
     /** Sets all offsets to the oldest existing events. */
     public CompletionStage<Void> resetToFirst(String group) {
-        return caller.call(ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "earliest"), ClientRoomCommands.DONE);
+        return caller.call(
+                ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "earliest"), ClientRoomCommands.DONE);
     }
 
     /** Sets all offsets to the end, so only new events are read. */
     public CompletionStage<Void> resetToNext(String group) {
-        return caller.call(ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "latest"), ClientRoomCommands.DONE);
+        return caller.call(
+                ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "latest"), ClientRoomCommands.DONE);
     }
 
     private static List<Arguments> offsets(Map<Integer, Long> nextOffsets) {

@@ -130,7 +130,8 @@ final class OffsetCommitter {
         });
     }
 
-    private void onCommitResponse(Map<Integer, Long> offsets, Map<Integer, Long> epochsAtSend, @Nullable Throwable failure) {
+    private void onCommitResponse(
+            Map<Integer, Long> offsets, Map<Integer, Long> epochsAtSend, @Nullable Throwable failure) {
         Throwable reason = failure == null ? null : Caller.cause(failure);
         CompletableFuture<Void> complete;
         boolean hasPending;
@@ -165,6 +166,7 @@ final class OffsetCommitter {
      * delay it.
      */
     synchronized CompletionStage<Void> commitCompletion() {
-        return (pendingOffsets.isEmpty() || currentAssignment == null ? commitFuture : nextCommitFuture).minimalCompletionStage();
+        return (pendingOffsets.isEmpty() || currentAssignment == null ? commitFuture : nextCommitFuture)
+                .minimalCompletionStage();
     }
 }

@@ -63,7 +63,10 @@ public final class Rooms<T> {
      */
     public SharedGroup<T> group(String room, String group) {
         return new SharedGroup<>(
-                caller, executor, codec, roomArguments(room).text("group", RoomArgumentChecks.requireNonEmpty("group", group)));
+                caller,
+                executor,
+                codec,
+                roomArguments(room).text("group", RoomArgumentChecks.requireNonEmpty("group", group)));
     }
 
     /** The shared groups of a room, ordered by name, read page by page. */
@@ -110,7 +113,8 @@ public final class Rooms<T> {
      * @param memoryBytes see {@link #getOrCreate(String, RoomSettings, long)}
      */
     public CompletionStage<Void> create(String room, RoomSettings settings, long memoryBytes) {
-        return caller.call(ClientRoomCommands.CREATE, settings.addTo(roomArguments(room), memoryBytes), ClientRoomCommands.DONE);
+        return caller.call(
+                ClientRoomCommands.CREATE, settings.addTo(roomArguments(room), memoryBytes), ClientRoomCommands.DONE);
     }
 
     /** Creates a room if it does not exist; returns whether it was created. */
@@ -200,8 +204,9 @@ public final class Rooms<T> {
         if (newEvents.isEmpty()) {
             throw new IllegalArgumentException("the list of events is empty");
         }
-        List<Arguments> encoded =
-                newEvents.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
+        List<Arguments> encoded = newEvents.stream()
+                .map(each -> each.addTo(Arguments.none(), codec))
+                .toList();
         return caller.call(
                 ClientRoomCommands.PUBLISH_ALL,
                 roomArguments(room).objects("events", encoded),
@@ -271,7 +276,8 @@ public final class Rooms<T> {
 
     /** The events that the event with this id caused, directly or indirectly. Each one follows its cause. */
     public PagePublisher<RoomEvent<T>> descendants(String eventId) {
-        return pagedEvents(ClientRoomCommands.DESCENDANTS, "id", RoomArgumentChecks.requireNonEmpty("eventId", eventId));
+        return pagedEvents(
+                ClientRoomCommands.DESCENDANTS, "id", RoomArgumentChecks.requireNonEmpty("eventId", eventId));
     }
 
     private PagePublisher<RoomEvent<T>> pagedEvents(Command command, String name, String value) {

@@ -115,7 +115,8 @@ public final class SharedGroup<T> {
 
     private CompletionStage<List<GroupDelivery<T>>> receive(
             String consumer, int maxEvents, Duration wait, Optional<Duration> lease, Unreadable unreadable) {
-        Arguments arguments = groupArguments.copy()
+        Arguments arguments = groupArguments
+                .copy()
                 .text("consumer", RoomArgumentChecks.requireNonEmpty("consumer", consumer))
                 .integer("limit", RoomArgumentChecks.positive("maxEvents", maxEvents))
                 .integer("wait_ms", RoomArgumentChecks.millis("wait", wait));
@@ -125,7 +126,8 @@ public final class SharedGroup<T> {
                 arguments,
                 wait,
                 payload -> decodeOrReject(payload.tree().get("data"), unreadable),
-                lateDeliveries -> lateDeliveries.isEmpty() ? Caller.NOTHING_TAKEN : releaseAll(receipts(lateDeliveries)));
+                lateDeliveries ->
+                        lateDeliveries.isEmpty() ? Caller.NOTHING_TAKEN : releaseAll(receipts(lateDeliveries)));
     }
 
     /** Releases events that no handler has processed, so that these deliveries do not count as failures. */
@@ -223,11 +225,13 @@ public final class SharedGroup<T> {
 
     /** Makes an event a dead letter. */
     public CompletionStage<Void> reject(GroupDelivery<T> delivery, String error) {
-        return settleOne(ClientRoomCommands.REJECT, groupArguments.copy().text("error", Utf8Text.wellFormed(error)), delivery);
+        return settleOne(
+                ClientRoomCommands.REJECT, groupArguments.copy().text("error", Utf8Text.wellFormed(error)), delivery);
     }
 
     public CompletionStage<List<Settled>> rejectAll(Collection<String> receipts, String error) {
-        return settleAll(ClientRoomCommands.REJECT, groupArguments.copy().text("error", Utf8Text.wellFormed(error)), receipts);
+        return settleAll(
+                ClientRoomCommands.REJECT, groupArguments.copy().text("error", Utf8Text.wellFormed(error)), receipts);
     }
 
     /** Extends the lease: it ends this long from now. */
@@ -259,7 +263,8 @@ public final class SharedGroup<T> {
         return null;
     }
 
-    private CompletionStage<List<Settled>> settleAll(Command command, Arguments arguments, Collection<String> receipts) {
+    private CompletionStage<List<Settled>> settleAll(
+            Command command, Arguments arguments, Collection<String> receipts) {
         if (receipts.isEmpty()) {
             throw new IllegalArgumentException("the list of receipts is empty");
         }

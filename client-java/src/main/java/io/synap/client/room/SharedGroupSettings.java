@@ -52,17 +52,10 @@ public record SharedGroupSettings(
 
     public SharedGroupSettings backoff(Duration min, Duration max) {
         if (RoomArgumentChecks.millis("min", min) > RoomArgumentChecks.millis("max", max)) {
-            throw new IllegalArgumentException(
-                    "the shortest delay, " + min + ", is longer than the longest, " + max);
+            throw new IllegalArgumentException("the shortest delay, " + min + ", is longer than the longest, " + max);
         }
         return new SharedGroupSettings(
-                lease,
-                maxDeliveries,
-                Optional.of(min),
-                Optional.of(max),
-                protectsEvents,
-                deadLettersMax,
-                pendingMax);
+                lease, maxDeliveries, Optional.of(min), Optional.of(max), protectsEvents, deadLettersMax, pendingMax);
     }
 
     public SharedGroupSettings protectEvents(boolean protect) {

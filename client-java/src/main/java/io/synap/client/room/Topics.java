@@ -48,7 +48,9 @@ public final class Topics<T> {
      */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
-                ClientRoomCommands.TOPIC_CREATE, settings.addTo(topicArguments(topic, partitions)), ClientRoomCommands.DONE);
+                ClientRoomCommands.TOPIC_CREATE,
+                settings.addTo(topicArguments(topic, partitions)),
+                ClientRoomCommands.DONE);
     }
 
     /**
@@ -77,7 +79,8 @@ public final class Topics<T> {
     }
 
     public CompletionStage<TopicInfo> info(String topic) {
-        return caller.call(ClientRoomCommands.TOPIC_STATS, topicArguments(topic), payload -> TopicInfo.read(payload.tree()));
+        return caller.call(
+                ClientRoomCommands.TOPIC_STATS, topicArguments(topic), payload -> TopicInfo.read(payload.tree()));
     }
 
     /** Publishes an event to the partition of its key. Events without a key are distributed round-robin. */
@@ -93,7 +96,8 @@ public final class Topics<T> {
         return caller.call(
                 ClientRoomCommands.TOPIC_PUBLISH,
                 event.addTo(
-                        topicArguments(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)),
+                        topicArguments(topic)
+                                .integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)),
                         codec),
                 payload -> PublishedToTopic.read(topic, payload.tree()));
     }
@@ -103,8 +107,9 @@ public final class Topics<T> {
         if (newEvents.isEmpty()) {
             throw new IllegalArgumentException("the list of events is empty");
         }
-        List<Arguments> encoded =
-                newEvents.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
+        List<Arguments> encoded = newEvents.stream()
+                .map(each -> each.addTo(Arguments.none(), codec))
+                .toList();
         return caller.call(
                 ClientRoomCommands.TOPIC_PUBLISH,
                 topicArguments(topic).objects("events", encoded),
@@ -124,7 +129,8 @@ public final class Topics<T> {
 
     /** The room that contains the partition's events. */
     public static String room(String topic, int partition) {
-        return RoomArgumentChecks.requireNonEmpty("topic", topic) + "/" + RoomArgumentChecks.notNegative("partition", partition);
+        return RoomArgumentChecks.requireNonEmpty("topic", topic) + "/"
+                + RoomArgumentChecks.notNegative("partition", partition);
     }
 
     private static Arguments topicArguments(String topic, int partitions) {

@@ -133,8 +133,7 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
             byte[] encoded = Base64.getMimeDecoder().decode(matcher.group(1));
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(
-                    file + ": the key does not fit the certificate: " + e.getMessage(), e);
+            throw new IOException(file + ": the key does not fit the certificate: " + e.getMessage(), e);
         }
     }
 

@@ -106,8 +106,8 @@ public final class OpenTelemetryObserver implements CallObserver {
         } else {
             builder.setAttribute(MESSAGING_COUNT, (long) headers.size());
             // Invalid contexts are not linked.
-            headers.forEach(each -> builder.addLink(
-                    Span.fromContext(extractProducerContext(Context.root(), each)).getSpanContext()));
+            headers.forEach(each -> builder.addLink(Span.fromContext(extractProducerContext(Context.root(), each))
+                    .getSpanContext()));
         }
         Span span = builder.startSpan();
         Scope scope = span.makeCurrent();

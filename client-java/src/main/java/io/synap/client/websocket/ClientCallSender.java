@@ -314,7 +314,9 @@ final class ClientCallSender implements Runnable {
                 // The server has executed nothing on this connection.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
             } else if (clientCall.call.command().retry() == Command.Retry.NEVER) {
-                fail(clientCall, SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
+                fail(
+                        clientCall,
+                        SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
             } else if (code == CLOSED_TOO_LARGE && clientCall.bytes > FRAME_BYTES && clientCall.bytes == largest) {
                 // Sending this call again would close the next connection too.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.BODY_TOO_LARGE.name(), reason));
@@ -411,7 +413,8 @@ final class ClientCallSender implements Runnable {
     }
 
     private void failClosed(OutboundClientCall clientCall) {
-        boolean isIndeterminate = clientCall.wasSent() && clientCall.call.command().isOrdered();
+        boolean isIndeterminate =
+                clientCall.wasSent() && clientCall.call.command().isOrdered();
         fail(
                 clientCall,
                 isIndeterminate

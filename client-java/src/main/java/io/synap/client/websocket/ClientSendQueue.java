@@ -353,7 +353,8 @@ final class ClientSendQueue {
                 return List.of();
             }
             List<OutboundClientCall> out = new ArrayList<>();
-            for (ArrayDeque<OutboundClientCall> each : List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
+            for (ArrayDeque<OutboundClientCall> each :
+                    List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
                 var _ = each.removeIf(clientCall -> filter.test(clientCall) && out.add(clientCall));
             }
             out.forEach(this::subtractFromTotals);
@@ -382,7 +383,8 @@ final class ClientSendQueue {
         try {
             closed = true;
             List<OutboundClientCall> all = new ArrayList<>(calls);
-            for (ArrayDeque<OutboundClientCall> each : List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
+            for (ArrayDeque<OutboundClientCall> each :
+                    List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
                 all.addAll(each);
                 each.clear();
             }

@@ -53,7 +53,8 @@ final class ClientSubscriptionRegistry {
     }
 
     Feed open(Feed.Request request, Feed.Listener listener) {
-        ResumableSubscription resumableSubscription = new ResumableSubscription(this, callSender, request, listener, deadlineNanos);
+        ResumableSubscription resumableSubscription =
+                new ResumableSubscription(this, callSender, request, listener, deadlineNanos);
         Optional<SynapClientException> refused;
         WebSocketClientConnection target = null;
         synchronized (this) {
@@ -216,7 +217,8 @@ final class ClientSubscriptionRegistry {
     void failOverdue(long now) {
         List<ResumableSubscription> timedOut = new ArrayList<>();
         synchronized (this) {
-            var _ = backingOff.removeIf(resumableSubscription -> resumableSubscription.isDue(now) && pending.add(resumableSubscription));
+            var _ = backingOff.removeIf(
+                    resumableSubscription -> resumableSubscription.isDue(now) && pending.add(resumableSubscription));
             for (ResumableSubscription each : pending) {
                 if (each.hasWaitedTooLong(now)) {
                     timedOut.add(each);

@@ -93,7 +93,9 @@ final class InFlightClientCalls {
     /** Whether the call with this id can be sent again on another connection. */
     synchronized boolean isRepeatable(long id) {
         OutboundClientCall clientCall = ring[slotOf(id)];
-        return clientCall != null && clientCall.id == id && clientCall.call.command().retry() != Command.Retry.NEVER;
+        return clientCall != null
+                && clientCall.id == id
+                && clientCall.call.command().retry() != Command.Retry.NEVER;
     }
 
     /**
@@ -112,7 +114,8 @@ final class InFlightClientCalls {
 
     /** Whether a prompt response is outstanding: that of a regular call or of a cancelled long poll. */
     synchronized boolean isBusy() {
-        return count > longPolls || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
+        return count > longPolls
+                || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
     }
 
     int freeSlots() {

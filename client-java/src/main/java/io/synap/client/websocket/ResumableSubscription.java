@@ -112,7 +112,10 @@ final class ResumableSubscription implements Feed {
             } else if (description instanceof Value.Structure) {
                 opened(next, attemptName, description);
             } else {
-                onSubscribeFailed(next, attemptName, new BadFrameException(command + " received the invalid response " + description));
+                onSubscribeFailed(
+                        next,
+                        attemptName,
+                        new BadFrameException(command + " received the invalid response " + description));
             }
             subscriptionRegistry.onOpenAttemptEnded(next);
         });
@@ -316,7 +319,12 @@ final class ResumableSubscription implements Feed {
             unsentCredit = 0;
             sendingCredit = true;
         }
-        sendWithRetry(connection, CREDIT, arguments, RETRY_NANOS_MIN, failure -> onCreditResponse(connection, attemptName, failure));
+        sendWithRetry(
+                connection,
+                CREDIT,
+                arguments,
+                RETRY_NANOS_MIN,
+                failure -> onCreditResponse(connection, attemptName, failure));
     }
 
     /** Sends a credit or close command, and retries it with backoff on transient refusals such as rate limiting. */
@@ -333,7 +341,8 @@ final class ResumableSubscription implements Feed {
                     && !clientError.is(ClientFault.CLIENT_CLOSED)
                     && callSender.connection() == connection) {
                 long nextPauseNanos = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
-                subscriptionRegistry.scheduleRetry(pauseNanos, () -> sendWithRetry(connection, controlCommand, arguments, nextPauseNanos, done));
+                subscriptionRegistry.scheduleRetry(
+                        pauseNanos, () -> sendWithRetry(connection, controlCommand, arguments, nextPauseNanos, done));
             } else {
                 done.accept(failure);
             }
@@ -341,7 +350,8 @@ final class ResumableSubscription implements Feed {
         callSender.sendInternal(new OutboundClientCall(call, connection));
     }
 
-    private void onCreditResponse(WebSocketClientConnection connection, String attemptName, @Nullable Throwable failure) {
+    private void onCreditResponse(
+            WebSocketClientConnection connection, String attemptName, @Nullable Throwable failure) {
         synchronized (this) {
             if (currentConnection != connection || !name.equals(attemptName)) {
                 return;
@@ -382,7 +392,8 @@ final class ResumableSubscription implements Feed {
         } else if (connection != null) {
             // Sends the close now, so that it precedes the caller's next command. It can overtake a slow subscribe, so
             // the subscribe response triggers a second close.
-            sendWithRetry(connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, _ -> {});
+            sendWithRetry(
+                    connection, CLOSE, Arguments.none().text("subscription", attemptName), RETRY_NANOS_MIN, _ -> {});
         }
     }
 

@@ -154,8 +154,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             logLost(message);
             callSender.setDisconnectReason(message);
             if (e instanceof LoginRefusedException) {
-                callSender.failUnsent(
-                        SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), messageOf(e)));
+                callSender.failUnsent(SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), messageOf(e)));
             }
             return false;
         }
@@ -175,10 +174,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         } catch (IOException e) {
             reason = messageOf(e);
         } catch (RuntimeException | Error e) {
-            LOG.log(
-                    System.Logger.Level.ERROR,
-                    "the connection to " + endpoint + " is closed after an error",
-                    e);
+            LOG.log(System.Logger.Level.ERROR, "the connection to " + endpoint + " is closed after an error", e);
             reason = messageOf(e);
         } finally {
             if (connection.refusesWrites()) {
@@ -197,7 +193,10 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private void logLost(String message) {
         boolean first = !lossLogged && !isClosed();
         lossLogged |= first;
-        LOG.log(first ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG, "{0}; the client keeps trying", message);
+        LOG.log(
+                first ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+                "{0}; the client keeps trying",
+                message);
     }
 
     /** Starts sending on the connection. Returns false if the client was closed in the meantime. */

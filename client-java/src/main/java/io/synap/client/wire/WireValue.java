@@ -108,7 +108,8 @@ public final class WireValue {
                 case ProtobufTags.FRACTION -> value = new Value.Fraction(in.readDouble());
                 case ProtobufTags.TEXT -> value = new Value.Text(in.readString());
                 case ProtobufTags.OCTETS -> value = new Value.Octets(in.readBytes());
-                case ProtobufTags.OBJECT -> value = new Value.Structure(members(in.readMessage(), ProtobufTags.ELEMENT));
+                case ProtobufTags.OBJECT ->
+                    value = new Value.Structure(members(in.readMessage(), ProtobufTags.ELEMENT));
                 case ProtobufTags.LIST -> value = list(in.readMessage());
                 case ProtobufTags.JSON -> value = new Value.Json(new String(in.readBytes(), StandardCharsets.UTF_8));
                 default -> in.skip(tag);

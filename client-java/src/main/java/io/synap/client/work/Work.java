@@ -209,7 +209,9 @@ public final class Work<T> implements Worker {
 
     /** Whether there are items for a slot: while a batch is gathered, only a full one. Called under the lock. */
     private boolean hasWork() {
-        return state == State.RUNNING && !waiting.isEmpty() && (!isFillingBatch || waiting.size() >= options.batchMax());
+        return state == State.RUNNING
+                && !waiting.isEmpty()
+                && (!isFillingBatch || waiting.size() >= options.batchMax());
     }
 
     /** Assigns items to the slot; false if there are none and it becomes idle. */
@@ -494,7 +496,8 @@ public final class Work<T> implements Worker {
                 open = subscription;
                 additionalDemand = options.ahead() - outstandingDemand - waiting.size() - running;
                 // Requests at least half of the prefetch count at a time, to amortize the cost of a request.
-                boolean enough = additionalDemand <= 0 || (additionalDemand < options.ahead() / 2 && outstandingDemand > 0);
+                boolean enough =
+                        additionalDemand <= 0 || (additionalDemand < options.ahead() / 2 && outstandingDemand > 0);
                 if (open == null || state != State.RUNNING || enough || revoking || allHandlersHang()) {
                     return;
                 }

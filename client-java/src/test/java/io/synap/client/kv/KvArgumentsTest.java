@@ -29,7 +29,8 @@ final class KvArgumentsTest {
     static Stream<Arguments> rejectsInvalidArgument() {
         return Stream.of(
                 rejectsInvalidArgument("key must not be empty", () -> KV.get("")),
-                rejectsInvalidArgument("key must not be empty", () -> KV.blocking().get("")),
+                rejectsInvalidArgument(
+                        "key must not be empty", () -> KV.blocking().get("")),
                 rejectsInvalidArgument("key must not be empty", () -> KV.set("", "v")),
                 rejectsInvalidArgument("key must not be empty", () -> KV.getAll(List.of("a", ""))),
                 rejectsInvalidArgument("key must not be empty", () -> KV.deleteAll(List.of(""))),
@@ -38,8 +39,11 @@ final class KvArgumentsTest {
                 rejectsInvalidArgument("pairs must not be empty", () -> KV.setAllIfAbsent(Map.of())),
                 rejectsInvalidArgument("from must not be empty", () -> KV.rename("", "b")),
                 rejectsInvalidArgument("to must not be empty", () -> KV.copy("a", "")),
-                rejectsInvalidArgument("ttl must be at least 1 millisecond, but is PT0S", () -> KV.set("k", "v", Duration.ZERO)),
-                rejectsInvalidArgument("ttl must be at least 1 millisecond, but is PT-1S", () -> KV.expire("k", Duration.ofSeconds(-1))),
+                rejectsInvalidArgument(
+                        "ttl must be at least 1 millisecond, but is PT0S", () -> KV.set("k", "v", Duration.ZERO)),
+                rejectsInvalidArgument(
+                        "ttl must be at least 1 millisecond, but is PT-1S",
+                        () -> KV.expire("k", Duration.ofSeconds(-1))),
                 rejectsInvalidArgument(
                         "ttl must be at least 1 millisecond, but is PT0.0009S",
                         () -> KV.getAndExpire("k", Duration.ofNanos(900_000))),
@@ -49,11 +53,14 @@ final class KvArgumentsTest {
                 rejectsInvalidArgument(
                         "deadline must be after 1970, but is 1970-01-01T00:00:00Z",
                         () -> KV.expireAt("k", Instant.EPOCH)),
-                rejectsInvalidArgument("deadline is too far in the future: " + Instant.MAX, () -> SetOptions.NONE.expireAt(Instant.MAX)),
+                rejectsInvalidArgument(
+                        "deadline is too far in the future: " + Instant.MAX,
+                        () -> SetOptions.NONE.expireAt(Instant.MAX)),
                 rejectsInvalidArgument("version must not be negative, but is -1", () -> SetOptions.NONE.ifVersion(-1)),
                 rejectsInvalidArgument("version must be at least 1, but is 0", () -> KV.deleteIfVersion("k", 0)),
                 rejectsInvalidArgument("amount must be finite, but is NaN", () -> KV.incrementFloat("k", Double.NaN)),
-                rejectsInvalidArgument("offset must not be negative, but is -1", () -> KV.setRange("k", -1, new byte[1])),
+                rejectsInvalidArgument(
+                        "offset must not be negative, but is -1", () -> KV.setRange("k", -1, new byte[1])),
                 rejectsInvalidArgument("prefix must not be empty", () -> ScanQuery.prefix("")),
                 rejectsInvalidArgument("glob must not be empty", () -> ScanQuery.matching("")),
                 rejectsInvalidArgument("pageKeys must be at least 1, but is 0", () -> ScanQuery.ALL.pageKeys(0)),
@@ -62,7 +69,8 @@ final class KvArgumentsTest {
                 rejectsInvalidArgument(
                         "buffer must be at least 1, but is 0",
                         () -> KeyWatch.of("a").buffer(0)),
-                rejectsInvalidArgument("cursor must not be empty", () -> KeyWatch.of("a").after("")),
+                rejectsInvalidArgument(
+                        "cursor must not be empty", () -> KeyWatch.of("a").after("")),
                 rejectsInvalidArgument(
                         "afterVersion requires exactly one key, not [a, b]",
                         () -> KeyWatch.of("a", "b").afterVersion(1)));

@@ -110,7 +110,8 @@ public final class Preview {
             if (count++ == linesMax) {
                 return false;
             }
-            if (RawLineBatch.isFull(batch.size(), chars, multilineDetector.continues(line) || formats.mayContinue(line))) {
+            if (RawLineBatch.isFull(
+                    batch.size(), chars, multilineDetector.continues(line) || formats.mayContinue(line))) {
                 flush();
             }
             batch.add(RawLogLine.of(line));

@@ -97,7 +97,8 @@ final class BTreeCursor {
         for (descent.begin(root, key); ; ) {
             long page = descent.page;
             int level = descent.level;
-            int index = byScore ? BTreePage.lowerBound(page, descent.firstKeyedSlot(), key) : descent.lowerBoundByHash();
+            int index =
+                    byScore ? BTreePage.lowerBound(page, descent.firstKeyedSlot(), key) : descent.lowerBoundByHash();
             int found = descent.hasKeyAt(index) ? searchTies(page, index, key, probe, tie) : ~index;
             pages[level] = page;
             if (level == 0) {

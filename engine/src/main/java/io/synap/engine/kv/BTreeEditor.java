@@ -84,7 +84,8 @@ final class BTreeEditor {
         long right = splitIndex == 0 ? fullPage : newPage;
         int moved = splitIndex == 0 ? 0 : slots - splitIndex;
         append(fullPage, slots - moved, slots, newPage);
-        BTreePage.removeSlots(fullPage, slots - moved, moved, BTreePage.usedBytes(newPage) - moved * BTreePage.SLOT_BYTES);
+        BTreePage.removeSlots(
+                fullPage, slots - moved, moved, BTreePage.usedBytes(newPage) - moved * BTreePage.SLOT_BYTES);
         if (index <= splitIndex && index < slots) {
             compact(left);
             BTreePage.insert(left, index, key, record.address(), length);
@@ -159,7 +160,9 @@ final class BTreeEditor {
         for (long remaining = count; remaining > 0; ) {
             cursor.seek(from);
             int level = 0;
-            while (level < cursor.height() && cursor.slots[level] == 0 && BTreePage.count(cursor.pages[level]) <= remaining) {
+            while (level < cursor.height()
+                    && cursor.slots[level] == 0
+                    && BTreePage.count(cursor.pages[level]) <= remaining) {
                 level++;
             }
             long page = cursor.pages[level];
@@ -228,7 +231,8 @@ final class BTreeEditor {
     private boolean merge(long parent, int index) {
         if (index < 0
                 || index + 1 >= BTreePage.slots(parent)
-                || BTreePage.usedBytes(BTreePage.child(parent, index)) + BTreePage.usedBytes(BTreePage.child(parent, index + 1))
+                || BTreePage.usedBytes(BTreePage.child(parent, index))
+                                + BTreePage.usedBytes(BTreePage.child(parent, index + 1))
                         > MERGED_MAX) {
             return false;
         }

@@ -23,7 +23,8 @@ public final class BTreeImageWriter {
 
     /** A copy of an entry, which holds references to its trees. */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
-    private record QueuedCollection(BTreePageAllocator pages, byte[] entry, int database, long membersRoot, long orderRoot) {}
+    private record QueuedCollection(
+            BTreePageAllocator pages, byte[] entry, int database, long membersRoot, long orderRoot) {}
 
     private final Queue<QueuedCollection> queue = new ArrayDeque<>();
     private final CollectionCursor cursor = new CollectionCursor();
@@ -37,8 +38,8 @@ public final class BTreeImageWriter {
     /** Queues the collection of an entry, and retains its trees. */
     public void add(BTreePageAllocator pages, long treeEntry, int entryDatabase) {
         roots.open(treeEntry).retain();
-        byte[] copy =
-                RawMemory.toArray(treeEntry, (int) (KeyValueEntry.value(treeEntry) - treeEntry) + KeyValueEntry.valueLength(treeEntry));
+        byte[] copy = RawMemory.toArray(
+                treeEntry, (int) (KeyValueEntry.value(treeEntry) - treeEntry) + KeyValueEntry.valueLength(treeEntry));
         queue.add(new QueuedCollection(pages, copy, entryDatabase, roots.members.root, roots.order.root));
         bytes += HELD_BYTES + copy.length;
     }

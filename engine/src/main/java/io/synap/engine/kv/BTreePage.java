@@ -212,7 +212,8 @@ final class BTreePage {
 
     private static void resize(long page, int slots, int recordBytes) {
         RawMemory.putShort(page + SLOT_COUNT_OFFSET, (short) (slots(page) + slots));
-        RawMemory.putShort(page + RECORD_BYTES_OFFSET, (short) (RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET) + recordBytes));
+        RawMemory.putShort(page + RECORD_BYTES_OFFSET, (short)
+                (RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET) + recordBytes));
     }
 
     static long slot(long page, int index) {

@@ -284,7 +284,9 @@ public final class CollectionCursor implements AutoCloseable {
         if (isSmall()) {
             retained.collection = retained.packed().copyOf(packed());
         } else {
-            retained.trees.open(trees.type, trees.members.root, trees.order.root).retain();
+            retained.trees
+                    .open(trees.type, trees.members.root, trees.order.root)
+                    .retain();
             retained.retainedFrom.set(pages);
         }
         retained.pages = pages;

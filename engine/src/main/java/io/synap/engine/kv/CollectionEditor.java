@@ -91,7 +91,8 @@ final class CollectionEditor {
     /** Shares the trees of a {@link StagedCollection}. The edited collection must be empty. */
     void adopt(BTreeCollection staged) {
         changed = true;
-        collection = trees.open(staged.type, staged.members.root, staged.order.root).retain();
+        collection =
+                trees.open(staged.type, staged.members.root, staged.order.root).retain();
     }
 
     void put(CollectionElement element, boolean found) {
@@ -150,7 +151,9 @@ final class CollectionEditor {
     void store(long size, long version, long deadline, long now) {
         if (size > 0 || collection == trees) {
             // Trees are stored even before a removal, so that the entry has the current roots to release.
-            ValuePatch value = collection == trees ? trees.toValuePatch(content, roots.address(), inPlace) : packed.toValuePatch(content);
+            ValuePatch value = collection == trees
+                    ? trees.toValuePatch(content, roots.address(), inPlace)
+                    : packed.toValuePatch(content);
             var _ = keys.store(hash, slot, key, keyLength, version, deadline, value, now);
         }
         long emptiedSlot = size > 0 ? 0 : keys.table.slotOf(hash, key, keyLength);

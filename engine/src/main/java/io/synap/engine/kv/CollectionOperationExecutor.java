@@ -59,7 +59,9 @@ public final class CollectionOperationExecutor {
         long replacedBytes = currentEntry != 0 && hasOption(REPLACE) ? KeyValueEntry.bytes(currentEntry) : 0;
         if (verb == CollectionVerb.COPY) {
             long source = source();
-            return source == 0 ? 0 : KeyValueEntry.bytes(source) + EncodedOperation.keyLength(operation) - replacedBytes;
+            return source == 0
+                    ? 0
+                    : KeyValueEntry.bytes(source) + EncodedOperation.keyLength(operation) - replacedBytes;
         }
         long bytes = 0;
         while (body.hasMore()) {
@@ -68,7 +70,9 @@ public final class CollectionOperationExecutor {
             bytes += element.bytesMax(type == ValueType.HASH) * trees * 3 / 2;
         }
         boolean isNew = bytes > 0 && (currentEntry == 0 || hasOption(REPLACE));
-        return bytes + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), true, 0) : 0) - replacedBytes;
+        return bytes
+                + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), true, 0) : 0)
+                - replacedBytes;
     }
 
     /** Whether an item of the operation is longer than the limit. */
@@ -124,7 +128,13 @@ public final class CollectionOperationExecutor {
      * @param currentEntry the key's entry; 0 if it is absent or expired
      */
     public boolean execute(
-            long operation, long hash, long slot, long currentEntry, long version, long time, OperationOutcome outcome) {
+            long operation,
+            long hash,
+            long slot,
+            long currentEntry,
+            long version,
+            long time,
+            OperationOutcome outcome) {
         CollectionVerb verb = CollectionVerb.of(operation);
         begin(operation, time);
         if (isWrongType(currentEntry)) {
@@ -132,7 +142,8 @@ public final class CollectionOperationExecutor {
             return false;
         }
         long baseEntry = hasOption(REPLACE) ? 0 : currentEntry;
-        editor.open(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), hash, slot, baseEntry, type);
+        editor.open(
+                EncodedOperation.key(operation), EncodedOperation.keyLength(operation), hash, slot, baseEntry, type);
         long deadline = baseEntry == 0 ? EncodedOperation.deadline(operation) : KeyValueEntry.deadline(baseEntry);
         if (verb == CollectionVerb.COPY) {
             long source = source();
@@ -152,7 +163,8 @@ public final class CollectionOperationExecutor {
             editor.store(size, version, deadline, now);
             outcome.markApplied(size == 0 ? 0 : version);
             if (type == ValueType.SORTED_SET) {
-                var _ = editor.lazyDeleter.remove(verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * resultCount : 0);
+                var _ = editor.lazyDeleter.remove(
+                        verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * resultCount : 0);
             }
         }
         outcome.setNumber(resultCount);
@@ -182,7 +194,8 @@ public final class CollectionOperationExecutor {
             } else if (verb == CollectionVerb.SET) {
                 updatedCount += putAt(rank, count - 1, true);
             } else {
-                long targetRank = verb == CollectionVerb.PUT ? count : verb == CollectionVerb.INSERT ? rank + resultCount : 0;
+                long targetRank =
+                        verb == CollectionVerb.PUT ? count : verb == CollectionVerb.INSERT ? rank + resultCount : 0;
                 resultCount += putAt(targetRank, count, false);
             }
         }

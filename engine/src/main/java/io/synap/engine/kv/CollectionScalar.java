@@ -270,7 +270,8 @@ final class CollectionScalar {
         }
         int common = Math.min(length(), other.length());
         for (int from = 0; from < common; from += PIECE_BYTES) {
-            int order = RawMemory.compare(pieceAddress(from), other.pieceAddress(from), Math.min(PIECE_BYTES, common - from));
+            int order = RawMemory.compare(
+                    pieceAddress(from), other.pieceAddress(from), Math.min(PIECE_BYTES, common - from));
             if (order != 0) {
                 return order;
             }

@@ -323,7 +323,8 @@ public final class KeySpace {
         RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
             boolean moved = content.keepsLarge();
-            KeyValueEntry.setPieces(entry, moved ? KeyValueEntry.pieces(content.base) : buildPieces(valueLength, content));
+            KeyValueEntry.setPieces(
+                    entry, moved ? KeyValueEntry.pieces(content.base) : buildPieces(valueLength, content));
             return entry;
         }
         long value = KeyValueEntry.value(entry);

@@ -16,6 +16,7 @@ final class PackedCollection extends EncodedCollection {
 
     /** The maximum item count of any other set or a sorted set, as in Redis. */
     private static final int MEMBERS_MAX = 128;
+
     private static final int COUNT_BYTES = 2;
     private static final int BYTES_MAX = KeyValueEntry.INLINE_VALUE_BYTES_MAX - KeyValueEntry.TIMED_BYTES;
 
@@ -97,15 +98,23 @@ final class PackedCollection extends EncodedCollection {
             firstDeadline = Math.min(firstDeadline, deadline);
             lastDeadline = Math.max(lastDeadline, deadline);
         }
-        int encodingFlags = KeyValueEntry.encodingFlags(type) | (isIntegerSet ? KeyValueEntry.INTEGERS : 0) | (hasDeadlines ? KeyValueEntry.TIMED : 0);
+        int encodingFlags = KeyValueEntry.encodingFlags(type)
+                | (isIntegerSet ? KeyValueEntry.INTEGERS : 0)
+                | (hasDeadlines ? KeyValueEntry.TIMED : 0);
         return content.collection(
-                encodingFlags, address, length + (hasDeadlines ? KeyValueEntry.putDeadlineTrailer(address + length, firstDeadline, lastDeadline) : 0), false);
+                encodingFlags,
+                address,
+                length
+                        + (hasDeadlines
+                                ? KeyValueEntry.putDeadlineTrailer(address + length, firstDeadline, lastDeadline)
+                                : 0),
+                false);
     }
 
     /** Whether the collection stays within the packed limits with this element. */
     boolean canHold(CollectionElement element, boolean replaces) {
-        boolean hasLowerLimit =
-                type == ValueType.SORTED_SET || (type == ValueType.SET && !(isIntegerSet && element.member.isInteger()));
+        boolean hasLowerLimit = type == ValueType.SORTED_SET
+                || (type == ValueType.SET && !(isIntegerSet && element.member.isInteger()));
         return (replaces || count < (hasLowerLimit ? MEMBERS_MAX : ITEMS_MAX))
                 && length + element.bytesMax(hasPairs()) <= BYTES_MAX;
     }
@@ -128,7 +137,8 @@ final class PackedCollection extends EncodedCollection {
             return length;
         }
         for (boolean pairs = hasPairs(); lastIndexedRank < targetRank; lastIndexedRank++) {
-            offsets[lastIndexedRank + 1] = (char) (CollectionElement.skip(address + offsets[lastIndexedRank], pairs) - address);
+            offsets[lastIndexedRank + 1] =
+                    (char) (CollectionElement.skip(address + offsets[lastIndexedRank], pairs) - address);
         }
         return offsets[targetRank];
     }

@@ -213,7 +213,8 @@ public final class LargeValueAllocator {
         long digest = KeyHash.mix(state, length);
         for (int chunk = range.sliceIndex(stride); chunk < chunks; chunk += stride) {
             int offset = chunk * CHUNK_BYTES;
-            digest = KeyHash.mix(digest, KeyHash.hash(address(value, offset), Math.min(CHUNK_BYTES, length - offset), 0));
+            digest = KeyHash.mix(
+                    digest, KeyHash.hash(address(value, offset), Math.min(CHUNK_BYTES, length - offset), 0));
         }
         return digest;
     }

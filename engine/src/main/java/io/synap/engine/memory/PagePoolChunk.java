@@ -48,7 +48,9 @@ final class PagePoolChunk {
     /** Returns the memory of at most this many free pages to the operating system; returns how many. */
     int discardFree(int pagesMax) {
         int discardedCount = 0;
-        for (long pages = freeMask & ~discardedMask; pages != 0 && discardedCount < pagesMax; pages = freeMask & ~discardedMask) {
+        for (long pages = freeMask & ~discardedMask;
+                pages != 0 && discardedCount < pagesMax;
+                pages = freeMask & ~discardedMask) {
             int first = Long.numberOfTrailingZeros(pages);
             int adjacent = Math.min(Long.numberOfTrailingZeros(~(pages >>> first)), pagesMax - discardedCount);
             MemoryAdvice.discard(base + (long) first * PagePool.PAGE_BYTES, (long) adjacent * PagePool.PAGE_BYTES);

@@ -167,7 +167,8 @@ final class DeadLetterRedrive {
         return (reason == 0 || DeliveryHistory.reason(QueueMessageBlock.historyAt(message)) == reason)
                 && deadLetteredMillis >= deadLetteredFromMillis
                 && (deadLetteredBeforeMillis == 0 || deadLetteredMillis < deadLetteredBeforeMillis)
-                && containsErrorFilter(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
+                && containsErrorFilter(
+                        QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
     }
 
     private boolean containsErrorFilter(long text, int length) {

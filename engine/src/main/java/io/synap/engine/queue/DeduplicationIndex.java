@@ -73,7 +73,8 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     private boolean isValid(Queue owner, long block) {
         long flag = RawMemory.getLong(block + 8) & (DEQUEUED | INVALIDATED);
-        return flag == DEQUEUED || (flag == 0 && (messageId(block) >= purgedBelow || owner.find(messageId(block)) != 0));
+        return flag == DEQUEUED
+                || (flag == 0 && (messageId(block) >= purgedBelow || owner.find(messageId(block)) != 0));
     }
 
     /** Records that a message has left the queue other than by a purge. */

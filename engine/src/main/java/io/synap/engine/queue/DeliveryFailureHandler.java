@@ -31,7 +31,8 @@ final class DeliveryFailureHandler {
         DeliveryFailureKind failureKind = failureKindOf(delay);
         int messageMaxDeliveries = QueueMessageBlock.maxDeliveries(message);
         if (failureKind.exhaustsDeliveries(
-                QueueMessageBlock.deliveryCount(message), messageMaxDeliveries > 0 ? messageMaxDeliveries : queue.setting(QueueSetting.MAX_DELIVERIES))) {
+                QueueMessageBlock.deliveryCount(message),
+                messageMaxDeliveries > 0 ? messageMaxDeliveries : queue.setting(QueueSetting.MAX_DELIVERIES))) {
             deadLetter(queue, message, DeathReason.MAX_DELIVERIES, event, error, errorLength, now);
             return;
         }
@@ -42,7 +43,8 @@ final class DeliveryFailureHandler {
             queue.backlog.requeueAtTail(updated, queue.nextId - 1, ++queue.requeuedToTail, now);
             return;
         }
-        long delayMillis = delay >= 0 ? delay : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delay));
+        long delayMillis =
+                delay >= 0 ? delay : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delay));
         if (failureKind == DeliveryFailureKind.LOST || delay == QueueOperationCodec.RELEASE) {
             QueueMessageBlock.uncountDelivery(updated);
         }
@@ -79,7 +81,8 @@ final class DeliveryFailureHandler {
                 : recorded;
     }
 
-    private static long backoffMillis(Queue queue, long message, DeliveryFailureKind failureKind, int consecutiveLosses) {
+    private static long backoffMillis(
+            Queue queue, long message, DeliveryFailureKind failureKind, int consecutiveLosses) {
         return failureKind.backoffMillis(
                 QueueMessageBlock.deliveryCount(message),
                 consecutiveLosses,

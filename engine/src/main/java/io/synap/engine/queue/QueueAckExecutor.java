@@ -43,7 +43,8 @@ final class QueueAckExecutor {
             long message = readReceipt(queue);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
-                DeliveryFailureHandler.onLeaseEnded(queue, message, DeliveryHistoryEventType.NACKED, errorText, length, delay, now);
+                DeliveryFailureHandler.onLeaseEnded(
+                        queue, message, DeliveryHistoryEventType.NACKED, errorText, length, delay, now);
             }
             reportItem(outcome);
         }
@@ -60,7 +61,13 @@ final class QueueAckExecutor {
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 DeliveryFailureHandler.deadLetter(
-                        queue, message, DeathReason.REJECTED, DeliveryHistoryEventType.REJECTED, errorText, length, now);
+                        queue,
+                        message,
+                        DeathReason.REJECTED,
+                        DeliveryHistoryEventType.REJECTED,
+                        errorText,
+                        length,
+                        now);
             }
             reportItem(outcome);
         }

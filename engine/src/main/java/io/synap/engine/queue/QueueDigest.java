@@ -44,7 +44,8 @@ final class QueueDigest {
             digest = KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message));
         } else if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
             digest = KeyHash.mix(
-                    KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message)), QueueMessageBlock.secondStateWord(message));
+                    KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message)),
+                    QueueMessageBlock.secondStateWord(message));
         }
         if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
             digest = KeyHash.mix(digest, queue.consumerOf(message));

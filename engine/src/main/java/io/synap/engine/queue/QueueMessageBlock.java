@@ -333,7 +333,13 @@ public final class QueueMessageBlock {
 
     /** Writes the header without the optional sections and the payload; the state is DELAYED. */
     static void putHeader(
-            long message, long id, int queue, long published, int maxDeliveries, int payloadLength, int priorityAndFlags) {
+            long message,
+            long id,
+            int queue,
+            long published,
+            int maxDeliveries,
+            int payloadLength,
+            int priorityAndFlags) {
         RawMemory.putLong(message, id | (long) queue << 48);
         RawMemory.putLong(message + 8, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
         RawMemory.putInt(message + 16, payloadLength);

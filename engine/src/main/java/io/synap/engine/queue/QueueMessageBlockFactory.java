@@ -86,7 +86,8 @@ final class QueueMessageBlockFactory {
         boolean hasHistory = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
         long oldHistory = QueueMessageBlock.historyAt(message);
         int oldBytes = hasHistory ? DeliveryHistory.bytes(oldHistory) : 0;
-        int events = Math.min(DeliveryHistory.EVENTS_MAX, (hasHistory ? DeliveryHistory.eventCount(oldHistory) : 0) + 1);
+        int events =
+                Math.min(DeliveryHistory.EVENTS_MAX, (hasHistory ? DeliveryHistory.eventCount(oldHistory) : 0) + 1);
         int oldErrorLength = hasHistory ? DeliveryHistory.errorLength(oldHistory) : 0;
         int newErrorLength = errorLength > 0 ? ErrorTextTruncator.truncatedLength(error, errorLength) : oldErrorLength;
         int newBytes = DeliveryHistory.HEADER_BYTES + events * DeliveryHistory.EVENT_BYTES + newErrorLength;

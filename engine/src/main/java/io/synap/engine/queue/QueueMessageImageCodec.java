@@ -75,7 +75,8 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         RawMemory.copy(source, message, head);
         if (large) {
             RawMemory.putLong(
-                    message + head, QueueMessageBlockFactory.allocateLargePayload(memory, source + head, payloadLength));
+                    message + head,
+                    QueueMessageBlockFactory.allocateLargePayload(memory, source + head, payloadLength));
         } else {
             RawMemory.copy(source + head, message + head, payloadLength);
         }

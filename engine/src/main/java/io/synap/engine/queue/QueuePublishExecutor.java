@@ -164,7 +164,9 @@ final class QueuePublishExecutor {
             planned.count += count;
             planned.bytes += bytes;
         }
-        return exceeds(depth + count, depthMax) || exceeds(retainedBytes + bytes, bytesMax) ? ErrorCode.QUEUE_FULL : null;
+        return exceeds(depth + count, depthMax) || exceeds(retainedBytes + bytes, bytesMax)
+                ? ErrorCode.QUEUE_FULL
+                : null;
     }
 
     /** Records the current message's deduplication id, and returns false if a planned message already has it. */

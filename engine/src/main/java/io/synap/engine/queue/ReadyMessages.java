@@ -196,7 +196,9 @@ final class ReadyMessages {
 
     /** Returns the requeue number, or 0 if the message was not requeued at the tail. */
     private static long minor(long message) {
-        return QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL) ? QueueMessageBlock.secondStateWord(message) : 0;
+        return QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)
+                ? QueueMessageBlock.secondStateWord(message)
+                : 0;
     }
 
     /** Orders by descending priority, then by id, which has 48 bits. */

@@ -246,7 +246,14 @@ public final class RedriveJob {
     public long digest() {
         long digest = KeyHash.mix(number, perSecond);
         for (long field : new long[] {
-            cursor, redriven, succeeded, deadLetteredAgain, (paused ? 1 : 0) | (active ? 2 : 0), credit, creditAt, dueMillis
+            cursor,
+            redriven,
+            succeeded,
+            deadLetteredAgain,
+            (paused ? 1 : 0) | (active ? 2 : 0),
+            credit,
+            creditAt,
+            dueMillis
         }) {
             digest = KeyHash.mix(digest, field);
         }

@@ -20,6 +20,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     /** The upper and lower half of the 128-bit session id. */
     final long high;
+
     final long low;
     final IdempotentResultList results;
     /** The time and sequence of the session's last operation. */

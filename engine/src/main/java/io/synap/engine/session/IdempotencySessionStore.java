@@ -128,7 +128,9 @@ public final class IdempotencySessionStore implements DataTypeStore {
         }
         current = session;
         if (session == null) {
-            return table.size() < IdempotencyLimits.SESSIONS_PER_SHARD_MAX ? RequestStatus.NEW : RequestStatus.TOO_MANY_SESSIONS;
+            return table.size() < IdempotencyLimits.SESSIONS_PER_SHARD_MAX
+                    ? RequestStatus.NEW
+                    : RequestStatus.TOO_MANY_SESSIONS;
         }
         long number = IdempotencyHeader.number(operation);
         int part = IdempotencyHeader.part(operation);
@@ -209,7 +211,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
     /** Whether a no-op result is cached under the request number and part of an operation with IN_SESSION. */
     public boolean hasNoOpResult(long operation) {
         RequestStatus status = requestStatus(operation);
-        return (status == RequestStatus.DONE || status == RequestStatus.TYPE_MISMATCH) && NoOpRecordCodec.isNoOp(cachedResult);
+        return (status == RequestStatus.DONE || status == RequestStatus.TYPE_MISMATCH)
+                && NoOpRecordCodec.isNoOp(cachedResult);
     }
 
     /**

@@ -10,8 +10,6 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
-import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads shared consumer groups as shard image items. Stateless.

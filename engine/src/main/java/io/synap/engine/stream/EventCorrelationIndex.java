@@ -41,7 +41,8 @@ final class EventCorrelationIndex {
     int add(StreamEventChunk chunk, long event) {
         int items = 0;
         long position = StoredStreamEvent.appendPosition(event);
-        long payload = ((long) chunk.number << CHUNK_OFFSET_BITS) | (StoredStreamEvent.offset(event) - chunk.baseOffset);
+        long payload =
+                ((long) chunk.number << CHUNK_OFFSET_BITS) | (StoredStreamEvent.offset(event) - chunk.baseOffset);
         if (cursor.of(event).seek(StreamEventFieldFormat.CORRELATION_ID)) {
             correlations.insert(cursor.valueHash(seed), position, payload);
             items++;
@@ -69,7 +70,14 @@ final class EventCorrelationIndex {
     }
 
     /** Searches a field of the events in memory and of the sealed ones, see {@link ShardStreamStore#correlated}. */
-    long find(int field, long id, int length, long afterPosition, int limit, ShardHistoryFileTable files, RoomEventSink sink) {
+    long find(
+            int field,
+            long id,
+            int length,
+            long afterPosition,
+            int limit,
+            ShardHistoryFileTable files,
+            RoomEventSink sink) {
         OrderedIndex index = field == StreamEventFieldFormat.CORRELATION_ID ? correlations : causations;
         long hash = StreamEventFieldCursor.hash(id, length, seed);
         long key = SealedHistoryFile.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
@@ -116,7 +124,8 @@ final class EventCorrelationIndex {
     /** Returns the cache miss that requests the file ranges of the next candidates. */
     private static HistoryFileCacheMissException cacheMiss(SealedCauseIndex.Slice<StreamRoom> sealed) {
         HistoryFileRangeCollector ranges = new HistoryFileRangeCollector();
-        for (SealedCauseIndex.Candidate<StreamRoom> candidate : sealed.candidates().values()) {
+        for (SealedCauseIndex.Candidate<StreamRoom> candidate :
+                sealed.candidates().values()) {
             if (!ranges.isFull()) {
                 SealedEventReference.collect(candidate.room().event(candidate.offset()), ranges);
             }

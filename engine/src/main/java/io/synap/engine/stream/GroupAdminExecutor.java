@@ -126,7 +126,8 @@ final class GroupAdminExecutor {
             // The highest id before that of the event.
             long event = room.event(next);
             long number = StoredStreamEvent.idNumber(event);
-            group.lastIdMillis = number == 0 ? StoredStreamEvent.idMillis(event) - 1 : StoredStreamEvent.idMillis(event);
+            group.lastIdMillis =
+                    number == 0 ? StoredStreamEvent.idMillis(event) - 1 : StoredStreamEvent.idMillis(event);
             group.lastIdNumber = number - 1;
         }
         group.cursor = offset;

@@ -139,7 +139,8 @@ final class GroupClaimExecutor {
     private @Nullable GroupConsumer claimer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         GroupConsumer existing = consumer;
         if (existing == null) {
-            existing = groupStore.findOrCreateConsumer(group, consumerName, consumerNameLength, consumersMax, now, outcome);
+            existing = groupStore.findOrCreateConsumer(
+                    group, consumerName, consumerNameLength, consumersMax, now, outcome);
             consumer = existing;
         }
         return existing;
@@ -167,7 +168,10 @@ final class GroupClaimExecutor {
             group.counters.redelivered++;
         }
         GroupEventDelivery.write(
-                scratch.address(), GroupEventDelivery.EVENT, justIds ? 0 : groupStore.staged(group.event(block)), block);
+                scratch.address(),
+                GroupEventDelivery.EVENT,
+                justIds ? 0 : groupStore.staged(group.event(block)),
+                block);
         sink.value(scratch.address());
     }
 

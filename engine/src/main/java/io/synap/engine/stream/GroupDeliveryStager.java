@@ -156,7 +156,8 @@ final class GroupDeliveryStager {
             long block = group.pending(offset);
             long event = group.event(block);
             if (event == 0
-                    || (!PendingStreamEntry.isDelayed(block) && PendingStreamEntry.deliveredAt(block) <= idleCutoffMillis)) {
+                    || (!PendingStreamEntry.isDelayed(block)
+                            && PendingStreamEntry.deliveredAt(block) <= idleCutoffMillis)) {
                 add(event);
             }
             offset = group.pendingEntries.pending.ceiling(offset + 1);

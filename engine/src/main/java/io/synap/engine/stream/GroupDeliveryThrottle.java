@@ -1,19 +1,8 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.CopyOnWriteUnit;
-import io.synap.engine.image.CopyOnWriteUnitRegistry;
-import io.synap.engine.image.ShardImageBuffer;
-import io.synap.engine.index.NameTable;
-import io.synap.engine.index.NameTableEntry;
-import io.synap.engine.retry.DeliveryFailureHistory;
-import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Limits a group's entries, which are its pending events and dead letters, during one period of memory pressure.

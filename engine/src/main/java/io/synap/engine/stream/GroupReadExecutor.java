@@ -17,7 +17,8 @@ final class GroupReadExecutor {
      *
      * @param countAddress the address of the count, which may be lowered before the operation is executed
      */
-    record Arguments(long countAddress, int countMax, long bytesMax, boolean noAck, long leaseMillis, int consumersMax) {
+    record Arguments(
+            long countAddress, int countMax, long bytesMax, boolean noAck, long leaseMillis, int consumersMax) {
         static Arguments read(OperationBodyReader body) {
             return new Arguments(
                     body.position(), body.getInt(), body.getLong(), body.getByte() != 0, body.getLong(), body.getInt());
@@ -70,7 +71,8 @@ final class GroupReadExecutor {
             return false;
         }
         int consumersBefore = group.consumerCount();
-        GroupConsumer consumer = groupStore.findOrCreateConsumer(group, name, length, read.consumersMax(), now, outcome);
+        GroupConsumer consumer =
+                groupStore.findOrCreateConsumer(group, name, length, read.consumersMax(), now, outcome);
         if (consumer == null) {
             return false;
         }

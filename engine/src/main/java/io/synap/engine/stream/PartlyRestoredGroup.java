@@ -1,15 +1,5 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.ShardImageBuffer;
-import io.synap.engine.image.ShardImageItemWriter;
-import io.synap.engine.index.PagedIndex;
-import io.synap.engine.retry.DeliveryFailureHistory;
-import io.synap.engine.retry.RedriveJob;
-import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

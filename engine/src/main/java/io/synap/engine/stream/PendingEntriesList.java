@@ -43,7 +43,8 @@ final class PendingEntriesList {
         this.memory = memory;
         this.pending =
                 new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, false), PAGE_SLOTS);
-        this.deadLetters = new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, true), PAGE_SLOTS);
+        this.deadLetters =
+                new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, true), PAGE_SLOTS);
         this.byConsumer = new OrderedIndex(memory.indexes);
         this.timers = new OrderedIndex(memory.indexes);
     }
@@ -202,7 +203,8 @@ final class PendingEntriesList {
         pending.beforeChange(PendingStreamEntry.offset(block));
         long before = PendingStreamEntry.failures(block);
         addUsedBytes(-DeliveryFailureHistory.usedBytes(before));
-        long after = DeliveryFailureHistory.withAttempt(memory.failures, before, now, consumer, cause, error, errorLength);
+        long after =
+                DeliveryFailureHistory.withAttempt(memory.failures, before, now, consumer, cause, error, errorLength);
         PendingStreamEntry.setFailures(block, after);
         addUsedBytes(DeliveryFailureHistory.usedBytes(after));
     }
@@ -216,7 +218,8 @@ final class PendingEntriesList {
             throw new IllegalStateException("an event is pending twice in a group");
         }
         put(index, offset, block);
-        addUsedBytes(PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(block)));
+        addUsedBytes(
+                PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(block)));
         if (!isDead) {
             attach(block, PendingStreamEntry.deadline(block));
         }

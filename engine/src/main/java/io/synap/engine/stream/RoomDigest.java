@@ -69,7 +69,8 @@ final class RoomDigest {
         digest = KeyHash.mix(digest, StoredStreamEvent.idNumber(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.time(event));
         digest = KeyHash.mix(
-                digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.appendPosition(event) : 0);
+                digest,
+                StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.appendPosition(event) : 0);
         if (StoredStreamEvent.isSealed(event)) {
             return KeyHash.mix(digest, KeyHash.hash(StoredStreamEvent.body(event), SealedEventReference.BYTES, 0));
         }

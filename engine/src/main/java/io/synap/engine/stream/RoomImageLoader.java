@@ -71,7 +71,10 @@ final class RoomImageLoader {
 
     private SealedHistoryFile readFile(StreamRoom room, long item) {
         return SealedHistoryFile.restore(
-                room, chunks.largeValues, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
+                room,
+                chunks.largeValues,
+                items.of(item),
+                EncodedOperation.value(item) + EncodedOperation.valueLength(item));
     }
 
     /** Adds the next history file to a copied room, like {@link #addCopiedChunk}. */
@@ -105,7 +108,8 @@ final class RoomImageLoader {
         if (chunk != null) {
             for (int index = 0; index < chunk.count(); index++) {
                 if (StoredStreamEvent.has(chunk.event(index), StoredStreamEvent.CAUSAL)) {
-                    StoredStreamEvent.setAppendPosition(chunk.event(index), sequence << RoomOperationExecutor.EVENT_INDEX_BITS | index);
+                    StoredStreamEvent.setAppendPosition(
+                            chunk.event(index), sequence << RoomOperationExecutor.EVENT_INDEX_BITS | index);
                 }
             }
             var _ = indexChunk(room, chunk, 0);

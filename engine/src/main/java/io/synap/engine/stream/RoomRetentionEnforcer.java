@@ -120,7 +120,8 @@ final class RoomRetentionEnforcer {
     private long trim(StreamRoom room, long protectedFrom) {
         long removed = 0;
         while (room.chunkCount() > 0) {
-            int fileEvents = room.historyFiles == null ? 0 : trimFirstFile(room, room.historyFiles, protectedFrom, removed);
+            int fileEvents =
+                    room.historyFiles == null ? 0 : trimFirstFile(room, room.historyFiles, protectedFrom, removed);
             if (fileEvents > 0) {
                 removed += fileEvents;
                 continue;

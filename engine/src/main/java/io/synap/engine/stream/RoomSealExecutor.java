@@ -2,9 +2,9 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.engine.tiering.HistoryFileOutlineReader;
 import io.synap.engine.tiering.HistoryFileOutlineWriter;
+import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
@@ -88,7 +88,8 @@ final class RoomSealExecutor {
     }
 
     /** See {@link ShardHistory#nextReseal}. */
-    static @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId target) {
+    static @Nullable Reseal nextReseal(
+            StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId target) {
         RoomHistoryFiles files = room.historyFiles;
         for (int at = 0; files != null && at < files.size(); at++) {
             SealedHistoryFile file = files.get(at);
@@ -118,7 +119,11 @@ final class RoomSealExecutor {
         long firstOffset = body.getLong();
         boolean applied = EncodedOperation.type(operation) == OperationType.ROOM_SEAL
                 ? seal(room, firstOffset, body.getLong(), StreamOperationCodec.readFileId(body))
-                : reseal(room, firstOffset, StreamOperationCodec.readFileId(body), StreamOperationCodec.readFileId(body));
+                : reseal(
+                        room,
+                        firstOffset,
+                        StreamOperationCodec.readFileId(body),
+                        StreamOperationCodec.readFileId(body));
         if (applied) {
             outcome.markApplied(room.epoch);
         }
@@ -192,7 +197,8 @@ final class RoomSealExecutor {
         SealedHistoryFile file = ShardHistoryFileTable.find(room, firstOffset, source);
         RoomConsumerGroups groups = room.groups;
         long from = file == null ? firstOffset : file.baseOffset();
-        List<Long> deadLetters = groups == null ? List.of() : groups.retainedEvents().sealedIn(source, from);
+        List<Long> deadLetters =
+                groups == null ? List.of() : groups.retainedEvents().sealedIn(source, from);
         if ((file == null && deadLetters.isEmpty()) || fileTable.references.has(id)) {
             return false;
         }
@@ -200,11 +206,14 @@ final class RoomSealExecutor {
         List<HistoryFileRange> erased = new ArrayList<>();
         int end = 0;
         for (long event : deadLetters) {
-            end = eraseGapBefore(erased, source, end, SealedEventReference.position(event), SealedEventReference.length(event));
+            end = eraseGapBefore(
+                    erased, source, end, SealedEventReference.position(event), SealedEventReference.length(event));
         }
         for (int chunk = 0; file != null && chunk < file.chunkCount(); chunk++) {
             for (reader.of(file, chunk); reader.next(); ) {
-                end = file.isRemoved(reader.index) ? end : eraseGapBefore(erased, source, end, reader.position, reader.length);
+                end = file.isRemoved(reader.index)
+                        ? end
+                        : eraseGapBefore(erased, source, end, reader.position, reader.length);
             }
         }
         int length = file != null ? file.contentLength() : SealedEventReference.contentLength(deadLetters.getFirst());
@@ -220,7 +229,8 @@ final class RoomSealExecutor {
     }
 
     /** Marks the gap between the previous live range and this range for erasure. Returns the end of this range. */
-    private static int eraseGapBefore(List<HistoryFileRange> erased, HistoryFileId source, int end, int position, int length) {
+    private static int eraseGapBefore(
+            List<HistoryFileRange> erased, HistoryFileId source, int end, int position, int length) {
         if (position > end) {
             erased.add(new HistoryFileRange(source, end, position - end));
         }

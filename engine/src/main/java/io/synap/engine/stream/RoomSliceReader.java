@@ -22,7 +22,13 @@ final class RoomSliceReader {
     }
 
     static long read(
-            StreamRoom room, long from, long to, int countMax, long bytesMax, boolean withFields, OperationResultSink sink) {
+            StreamRoom room,
+            long from,
+            long to,
+            int countMax,
+            long bytesMax,
+            boolean withFields,
+            OperationResultSink sink) {
         int remaining = countMax;
         long bytesLeft = bytesMax;
         for (int chunkIndex = Math.max(0, room.chunkOf(from)); chunkIndex < room.chunkCount(); chunkIndex++) {
@@ -50,7 +56,13 @@ final class RoomSliceReader {
     }
 
     static long readBack(
-            StreamRoom room, long from, long to, int countMax, long bytesMax, boolean withFields, OperationResultSink sink) {
+            StreamRoom room,
+            long from,
+            long to,
+            int countMax,
+            long bytesMax,
+            boolean withFields,
+            OperationResultSink sink) {
         int remaining = countMax;
         long bytesLeft = bytesMax;
         for (int chunkIndex = room.chunkOf(from); chunkIndex >= 0; chunkIndex--) {
@@ -81,7 +93,8 @@ final class RoomSliceReader {
     }
 
     /** Throws a cache miss that requests the file ranges for the start of a slice. */
-    private static long throwCacheMiss(StreamRoom room, long from, long to, int countMax, long bytesMax, boolean backwards) {
+    private static long throwCacheMiss(
+            StreamRoom room, long from, long to, int countMax, long bytesMax, boolean backwards) {
         HistoryFileRangeCollector ranges = new HistoryFileRangeCollector();
         long bytes = Math.min(bytesMax, HistoryFileRangeCollector.BYTES_MAX);
         OperationResultSink sink = event -> {

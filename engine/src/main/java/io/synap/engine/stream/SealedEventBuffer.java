@@ -1,16 +1,12 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.HistoryFileReferences;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileStore;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Sealed events with their fields, which are copied from the store's cache. Confined to its shard's lock. They have the form of any

@@ -1,11 +1,8 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.tiering.HistoryFileOutlineReader;
 import io.synap.engine.tiering.HistoryFileRangeCollector;
 import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.tiering.HistoryFileId;
 
 /**

@@ -2,13 +2,8 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.tiering.HistoryFileReferences;
-import io.synap.protocol.memory.NativeBuffer;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.protocol.tiering.HistoryFileStore;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**

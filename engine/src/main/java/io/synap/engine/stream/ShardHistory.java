@@ -135,7 +135,8 @@ public final class ShardHistory {
     }
 
     /** Returns the next due reseal, skipping the history files that cannot be read. */
-    public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId fileId) {
+    public @Nullable Reseal nextReseal(
+            StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId fileId) {
         return RoomSealExecutor.nextReseal(room, removedBefore, isReadable, fileId);
     }
 
@@ -161,7 +162,8 @@ public final class ShardHistory {
             return;
         }
         fileTable.fieldReader.unstage();
-        StreamRoom room = streamStore.roomIndex()
+        StreamRoom room = streamStore
+                .roomIndex()
                 .of(EncodedOperation.database(operation))
                 .rooms
                 .find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));

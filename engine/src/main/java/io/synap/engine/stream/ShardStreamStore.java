@@ -179,7 +179,8 @@ public final class ShardStreamStore implements DataTypeStore {
      * @throws io.synap.protocol.tiering.HistoryFileCacheMissException if fields must be loaded before the first event can be passed
      */
     public long correlated(long id, int length, long after, int limit, RoomEventSink sink) {
-        return correlationIndex.find(StreamEventFieldFormat.CORRELATION_ID, id, length, after, limit, historyFiles, sink);
+        return correlationIndex.find(
+                StreamEventFieldFormat.CORRELATION_ID, id, length, after, limit, historyFiles, sink);
     }
 
     /** Like {@link #correlated}, for events with this causation_id. */

@@ -149,7 +149,8 @@ public final class StreamEventFieldCursor {
         int done = 0;
         while (done < valueLength) {
             int part = Math.min(HASHED_BYTES, valueLength - done);
-            if (!RawMemory.same(contiguous(valuePosition + done, part), other.contiguous(other.valuePosition + done, part), part)) {
+            if (!RawMemory.same(
+                    contiguous(valuePosition + done, part), other.contiguous(other.valuePosition + done, part), part)) {
                 return false;
             }
             done += part;

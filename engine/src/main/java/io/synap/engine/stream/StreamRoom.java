@@ -159,7 +159,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     /** Whether a group protects some of its events from retention. */
     public boolean hasProtectedEvents() {
         RoomConsumerGroups roomGroups = groups;
-        return roomGroups != null && (roomGroups.protectedOffset() < nextOffset || roomGroups.nextProtectedDeadLetter(0) >= 0);
+        return roomGroups != null
+                && (roomGroups.protectedOffset() < nextOffset || roomGroups.nextProtectedDeadLetter(0) >= 0);
     }
 
     /** The offset of the oldest event; {@link #nextOffset} if there is none. */
@@ -208,10 +209,14 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
         // Counts from the nearer end, because groups are usually near the start or the end.
         boolean isNearStart = chunkIndex - sealedChunks < chunkCount() - chunkIndex;
         long others = isNearStart ? sealedLength() : 0;
-        for (int other = isNearStart ? sealedChunks : chunkIndex + 1; other < (isNearStart ? chunkIndex : chunkCount()); other++) {
+        for (int other = isNearStart ? sealedChunks : chunkIndex + 1;
+                other < (isNearStart ? chunkIndex : chunkCount());
+                other++) {
             others += chunk(other).count();
         }
-        return isNearStart ? length - others - before : others + chunk(chunkIndex).count() - before;
+        return isNearStart
+                ? length - others - before
+                : others + chunk(chunkIndex).count() - before;
     }
 
     /**

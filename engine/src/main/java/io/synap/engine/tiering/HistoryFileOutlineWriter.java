@@ -60,7 +60,13 @@ public final class HistoryFileOutlineWriter {
      *     {@link HistoryFileOutlineReader#CAUSAL}
      */
     public void addEvent(
-            int flags, long eventOffset, long idMillis, long idNumber, long time, long appendPosition, int fieldsLength) {
+            int flags,
+            long eventOffset,
+            long idMillis,
+            long idNumber,
+            long time,
+            long appendPosition,
+            int fieldsLength) {
         int control = flags & HistoryFileOutlineReader.FLAGS;
         long target = buffer.address() + used;
         long at = Varint.putSigned(target + 1, fieldsLength - length);

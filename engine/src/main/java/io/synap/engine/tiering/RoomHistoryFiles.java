@@ -89,7 +89,8 @@ public final class RoomHistoryFiles {
 
     /** The last chunk whose first event passes a test, even if that event is removed; -1 if there is none. */
     public int lastChunk(Predicate<HistoryFileOutlineReader> test) {
-        int index = lastMatching(size(), candidate -> reader.of(get(candidate), 0).next() && test.test(reader));
+        int index =
+                lastMatching(size(), candidate -> reader.of(get(candidate), 0).next() && test.test(reader));
         if (index < 0) {
             return -1;
         }

@@ -37,7 +37,8 @@ public final class SealedCauseIndex<R> {
      * The files that have cause entries, with their rooms, ordered by their first append position, which is unique in a
      * shard.
      */
-    private final TreeMap<SealedHistoryFile, R> rooms = new TreeMap<>(Comparator.comparingLong(file -> file.firstAppendPosition));
+    private final TreeMap<SealedHistoryFile, R> rooms =
+            new TreeMap<>(Comparator.comparingLong(file -> file.firstAppendPosition));
 
     private final Predicate<R> isSearched;
     private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
@@ -85,7 +86,8 @@ public final class SealedCauseIndex<R> {
                 ? 0
                 : Math.max(
                         0,
-                        RoomHistoryFiles.lastMatching(file.chunkCount, at -> reader.of(file, at).appendPosition() <= afterPosition));
+                        RoomHistoryFiles.lastMatching(
+                                file.chunkCount, at -> reader.of(file, at).appendPosition() <= afterPosition));
         long lowerBound = key | file.firstIndex(start);
         int causes = file.layout.causes();
         int chunk = -1;

@@ -255,7 +255,8 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     /** Reads the format of {@link #writeTo}, without decoding an event. */
-    public static SealedHistoryFile restore(HistoryFileOwner room, LargeValueAllocator largeValues, OperationBodyReader item, long itemEnd) {
+    public static SealedHistoryFile restore(
+            HistoryFileOwner room, LargeValueAllocator largeValues, OperationBodyReader item, long itemEnd) {
         HistoryFileId id = StreamOperationCodec.readFileId(item);
         int contentLength = item.getInt();
         Layout layout = new Layout(item.getInt(), item.getInt(), item.getInt(), item.getLong(), item.getLong());

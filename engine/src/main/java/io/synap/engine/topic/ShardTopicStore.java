@@ -142,7 +142,8 @@ public final class ShardTopicStore implements DataTypeStore {
                 .toList();
     }
 
-    private static <T extends NameTableEntry> List<Bytes> firstNames(Iterable<T> entries, int limit, Predicate<T> filter) {
+    private static <T extends NameTableEntry> List<Bytes> firstNames(
+            Iterable<T> entries, int limit, Predicate<T> filter) {
         List<Bytes> names = new ArrayList<>();
         for (T entry : entries) {
             if (names.size() == limit) {

@@ -105,7 +105,8 @@ final class QueueModelTest {
             cursor = queue.deadLetters(
                     cursor,
                     4,
-                    letter -> letters.add(QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deadLetterReason(letter)));
+                    letter -> letters.add(
+                            QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deadLetterReason(letter)));
         } while (cursor != 0);
         return letters;
     }

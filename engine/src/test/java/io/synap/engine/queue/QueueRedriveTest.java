@@ -41,7 +41,8 @@ final class QueueRedriveTest {
         assertThat(store.letters())
                 .containsExactly(new QueueEngineFixture.Letter(
                         1, DeathReason.REJECTED, 2, "bad", List.of("rejected@1", "redriven@1", "rejected@2")));
-        assertThat(QueueMessageBlock.firstDeadLetteredMillis(store.queue().find(1))).isEqualTo(store.now);
+        assertThat(QueueMessageBlock.firstDeadLetteredMillis(store.queue().find(1)))
+                .isEqualTo(store.now);
     }
 
     @Test

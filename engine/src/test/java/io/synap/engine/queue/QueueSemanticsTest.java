@@ -272,7 +272,8 @@ final class QueueSemanticsTest {
         assertThat(store.letters())
                 .containsExactly(new QueueEngineFixture.Letter(
                         1, DeathReason.MAX_DELIVERIES, 1, "third", List.of("nacked@1", "lease_expired@2", "nacked@3")));
-        assertThat(QueueMessageBlock.lastDeadLetteredMillis(store.queue().find(1))).isEqualTo(store.now);
+        assertThat(QueueMessageBlock.lastDeadLetteredMillis(store.queue().find(1)))
+                .isEqualTo(store.now);
         assertThat(store.ack(new Receipt(1, 3))).isEqualTo(ErrorCode.LEASE_LOST);
     }
 

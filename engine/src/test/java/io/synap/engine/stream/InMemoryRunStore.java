@@ -91,7 +91,8 @@ final class InMemoryRunStore implements HistoryFileStore {
             Objects.checkFromIndexSize(range.position(), range.length(), file(range.fileId()).length);
         }
         HistoryFileRange last = ranges.getLast();
-        block = new HistoryFileRange(last.fileId(), (last.position() + last.length()) / BLOCK_BYTES * BLOCK_BYTES, BLOCK_BYTES);
+        block = new HistoryFileRange(
+                last.fileId(), (last.position() + last.length()) / BLOCK_BYTES * BLOCK_BYTES, BLOCK_BYTES);
         pinned.addAll(ranges);
         return CompletableFuture.completedFuture(() -> ranges.forEach(pinned::remove));
     }

@@ -184,7 +184,9 @@ final class RandomHistoryOperations {
         RoomConsumerGroups groups = room.groups();
         for (SharedConsumerGroup each : groups == null ? List.<SharedConsumerGroup>of() : groups.all()) {
             long offset = Bytes.of(each.name()).equals(group) ? each.pendingEntries.pending.ceiling(0) : -1;
-            for (int left = most; left > 0 && offset >= 0; left--, offset = each.pendingEntries.pending.ceiling(offset + 1)) {
+            for (int left = most;
+                    left > 0 && offset >= 0;
+                    left--, offset = each.pendingEntries.pending.ceiling(offset + 1)) {
                 visitor.accept(each.pending(offset));
             }
         }

@@ -269,9 +269,15 @@ final class SealedRoomComparisonTest {
             RoomConsumerGroups groups = room.groups();
             for (SharedConsumerGroup group : groups == null ? List.<SharedConsumerGroup>of() : groups.all()) {
                 state.add(List.of(
-                        group.cursor(), group.lag(), group.entriesRead(), group.pendingCount(), group.deadLetterCount()));
+                        group.cursor(),
+                        group.lag(),
+                        group.entriesRead(),
+                        group.pendingCount(),
+                        group.deadLetterCount()));
                 long offset = group.pendingEntries.deadLetters.ceiling(0);
-                for (int left = most; left > 0 && offset >= 0; left--, offset = group.pendingEntries.deadLetters.ceiling(offset + 1)) {
+                for (int left = most;
+                        left > 0 && offset >= 0;
+                        left--, offset = group.pendingEntries.deadLetters.ceiling(offset + 1)) {
                     long event = group.event(group.deadLetter(offset));
                     reach(
                             "sealed dead letter",

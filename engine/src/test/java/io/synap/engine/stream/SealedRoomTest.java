@@ -348,7 +348,9 @@ final class SealedRoomTest {
         rooms.delete("r");
         StreamRoom copy = other.streams().all().iterator().next();
         assertThat(sealed.read(copy, 0, 100, false)).isEqualTo(events);
-        assertThat(rooms.engine.historyFiles()).containsOnlyKeys(store.files.keySet()).hasSize(1);
+        assertThat(rooms.engine.historyFiles())
+                .containsOnlyKeys(store.files.keySet())
+                .hasSize(1);
     }
 
     @Test

@@ -107,7 +107,11 @@ class SkippedNumbersTest {
             store.fill("room", 2);
             assertThat(store.offsets("room"))
                     .containsExactly(0L, 1L, 2L, EpochSequenceNumbers.SKIPPED + 3, EpochSequenceNumbers.SKIPPED + 4);
-            assertThat(List.of(room.everContained(2), room.everContained(3), room.everContained(100), room.everContained(EpochSequenceNumbers.SKIPPED + 3)))
+            assertThat(List.of(
+                            room.everContained(2),
+                            room.everContained(3),
+                            room.everContained(100),
+                            room.everContained(EpochSequenceNumbers.SKIPPED + 3)))
                     .containsExactly(true, false, false, true);
             assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(EpochSequenceNumbers.SKIPPED + 4)))
                     .containsExactly(5L, 3L, 1L);

@@ -45,7 +45,8 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         rollupWorker = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
         captureStore = new HttpCaptureStore(store, replaySettings, replayCounters);
-        new RequestIngestCommands(store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore).register(handlers);
+        new RequestIngestCommands(store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore)
+                .register(handlers);
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);
         new RequestReplayCommands(store, replaySettings, replayCounters, captureStore, transport).register(handlers);

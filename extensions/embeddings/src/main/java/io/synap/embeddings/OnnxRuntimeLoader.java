@@ -24,9 +24,11 @@ final class OnnxRuntimeLoader {
 
         // The library's shutdown hook releases the environment while requests are still served. A second reference
         // keeps it alive.
-        Method createHandle = OrtEnvironment.class.getDeclaredMethod("createHandle", long.class, int.class, String.class);
+        Method createHandle =
+                OrtEnvironment.class.getDeclaredMethod("createHandle", long.class, int.class, String.class);
         createHandle.setAccessible(true);
-        createHandle.invoke(null, readRuntimeField("ortApiHandle"), OrtLoggingLevel.ORT_LOGGING_LEVEL_WARNING.getValue(), "synap");
+        createHandle.invoke(
+                null, readRuntimeField("ortApiHandle"), OrtLoggingLevel.ORT_LOGGING_LEVEL_WARNING.getValue(), "synap");
 
         // Delete the 16 MB of extracted files here, because the server halts without running delete-on-exit hooks.
         if (Files.exists(unpackedFolder())) {

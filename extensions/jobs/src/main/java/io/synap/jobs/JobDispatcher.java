@@ -175,9 +175,7 @@ final class JobDispatcher {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
             // The queue has the error for the history. A defect also needs its stack trace.
-            if (!(e instanceof IOException
-                    || e instanceof SynapException
-                    || e instanceof SynapClientException)) {
+            if (!(e instanceof IOException || e instanceof SynapException || e instanceof SynapClientException)) {
                 LOG.warn("a job has failed", e);
             }
             if (end()) {

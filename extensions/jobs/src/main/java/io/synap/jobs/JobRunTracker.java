@@ -43,7 +43,8 @@ final class JobRunTracker {
     }
 
     private static JobStore.QueueCheckpoint seen(JobStore.Contents contents, String type) {
-        return contents.find(JobStore.QueueCheckpoint.class, type).orElse(new JobStore.QueueCheckpoint(type, NONE, 0, 0, true));
+        return contents.find(JobStore.QueueCheckpoint.class, type)
+                .orElse(new JobStore.QueueCheckpoint(type, NONE, 0, 0, true));
     }
 
     /** The counts to store with a run that changes between polls, so that its deliveries are not counted twice. */

@@ -202,7 +202,8 @@ final class JobScheduleCommands {
         return FIELDS.query(
                 request,
                 jobStore.with(scheduler::all).stream()
-                        .filter(each -> request.caller().hasQueuePermission(Permission.READ, JobType.queue(each.type()))),
+                        .filter(each ->
+                                request.caller().hasQueuePermission(Permission.READ, JobType.queue(each.type()))),
                 this::json);
     }
 

@@ -74,7 +74,8 @@ final class JobStore {
      * @param reported the number of later deliveries that the history knows from worker reports
      * @param exact whether the counters stayed unchanged while the messages were read
      */
-    record QueueCheckpoint(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact) implements Item {}
+    record QueueCheckpoint(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact)
+            implements Item {}
 
     /** The categories of a job type's runs. Each category has its own size limit. */
     enum Group {
@@ -136,6 +137,7 @@ final class JobStore {
 
         /** The epoch of the room, or 0 if the room does not exist. */
         private long epoch;
+
         private long nextOffset;
         private String lastStreamId = "0-0";
 

@@ -72,13 +72,13 @@ final class JobTypeCommands {
         handlers.add(JobTypeDescriptors.LIST, this::list);
         handlers.add(
                 JobTypeDescriptors.GET_TYPE,
-                request -> ExtensionReply.of(
-                        toJson(jobStore.with(contents -> JobTypeRegistry.findAuthorized(contents, request, Permission.READ)))));
+                request -> ExtensionReply.of(toJson(jobStore.with(
+                        contents -> JobTypeRegistry.findAuthorized(contents, request, Permission.READ)))));
         handlers.add(JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)));
         handlers.add(
                 JobTypeDescriptors.DELETE_TYPE,
-                request -> jobStore.with(
-                        contents -> delete(contents, JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE))));
+                request -> jobStore.with(contents ->
+                        delete(contents, JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE))));
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
@@ -91,7 +91,8 @@ final class JobTypeCommands {
             request.caller().requireQueue(Permission.READ, JobType.queue(id));
         }
         List<JobType> all = JobTypeRegistry.all(contents);
-        if (RESERVED_NAMES.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
+        if (RESERVED_NAMES.contains(id)
+                || all.stream().anyMatch(type -> type.id().equals(id))) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the job type name '" + id + "' is taken");
         }
         if (all.size() >= TYPES_MAX) {
@@ -109,7 +110,8 @@ final class JobTypeCommands {
             before.requirePermission(request.caller(), Permission.READ);
         }
         JobType type = save(contents, before, request);
-        return ExtensionReply.of(JobReplyFieldFilter.to(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
+        return ExtensionReply.of(
+                JobReplyFieldFilter.to(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
     }
 
     private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
@@ -152,7 +154,8 @@ final class JobTypeCommands {
      */
     private ExtensionReply delete(JobStore.Contents contents, JobType type) {
         if (type.handler().equals(JobType.BUILT_IN)) {
-            throw new SynapException(ErrorCode.JOB_REFUSED, "a built-in type cannot be deleted; pause its schedule instead");
+            throw new SynapException(
+                    ErrorCode.JOB_REFUSED, "a built-in type cannot be deleted; pause its schedule instead");
         }
         if (contents.list(JobSchedule.class).stream()
                 .anyMatch(schedule -> schedule.type().equals(type.id()))) {

@@ -70,8 +70,8 @@ final class MaintenanceJobs {
     }
 
     private Object cleanUp(JsonNode payload) {
-        long historyMillis =
-                Duration.ofDays(payload.path(DAYS).asInt(DEFAULT_RETENTION_DAYS)).toMillis();
+        long historyMillis = Duration.ofDays(payload.path(DAYS).asInt(DEFAULT_RETENTION_DAYS))
+                .toMillis();
         // Soft-deleted items stay restorable indefinitely, unless an administrator sets deleted_days.
         long gracePeriodMillis = payload.has(DELETED_DAYS)
                 ? Duration.ofDays(payload.path(DELETED_DAYS).asInt()).toMillis()
@@ -115,7 +115,8 @@ final class MaintenanceJobs {
      * Returns whether a soft-deleted item can be removed permanently. A deleted item gets no new records, so all of its
      * records expire within the project's retention.
      */
-    private static boolean isPurgeable(LogProjectDefinition project, long deletedMillis, long gracePeriodMillis, long now) {
+    private static boolean isPurgeable(
+            LogProjectDefinition project, long deletedMillis, long gracePeriodMillis, long now) {
         return deletedMillis != 0
                 && project.retentionMillis() != 0
                 && now - deletedMillis > Math.max(gracePeriodMillis, project.retentionMillis());
@@ -134,8 +135,8 @@ final class MaintenanceJobs {
             laggingProjects += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
         }
         if (laggingProjects > 0) {
-            problems.add(
-                    "projects whose lines wait for more than " + BACKLOG_AGE_MAX.toMinutes() + " minutes: " + laggingProjects);
+            problems.add("projects whose lines wait for more than " + BACKLOG_AGE_MAX.toMinutes() + " minutes: "
+                    + laggingProjects);
         }
         if (counters.failingSources.get() > 0) {
             problems.add("sources that fail: " + counters.failingSources);

@@ -43,7 +43,12 @@ final class QueuePollBackoff {
         PollState before = statesByType.get(type);
         long changed = hasChanged || before == null ? now : before.changedMillis();
         long pauseMillisMax = isEmpty ? EMPTY_PAUSE_MILLIS_MAX : PAUSE_MILLIS_MAX;
-        statesByType.put(type, new PollState(changed, now, Math.clamp((now - changed) / IDLE_TIME_DIVISOR, PAUSE_MILLIS_MIN, pauseMillisMax)));
+        statesByType.put(
+                type,
+                new PollState(
+                        changed,
+                        now,
+                        Math.clamp((now - changed) / IDLE_TIME_DIVISOR, PAUSE_MILLIS_MIN, pauseMillisMax)));
     }
 
     /** Returns the shortest poll interval of these types, and removes the state of all other types. */

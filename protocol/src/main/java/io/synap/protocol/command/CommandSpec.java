@@ -159,7 +159,8 @@ public final class CommandSpec {
 
     /** Adds arguments other than resource names. */
     public CommandSpec takes(FieldSchemaPart... fields) {
-        return edit(spec -> spec.argumentSchema = argumentSchema.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : argumentSchema.and(fields));
+        return edit(spec -> spec.argumentSchema =
+                argumentSchema.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : argumentSchema.and(fields));
     }
 
     /** Declares the fields of the result. */

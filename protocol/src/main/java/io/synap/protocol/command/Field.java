@@ -99,7 +99,12 @@ public record Field(String name, JsonType type, String description, boolean requ
     }
 
     public Field canonically(String canonicalName, Spelling.Format declared, String canonicalDescription) {
-        return new Field(name, type, description, required, new Spelling.Translated(canonicalName, declared, canonicalDescription));
+        return new Field(
+                name,
+                type,
+                description,
+                required,
+                new Spelling.Translated(canonicalName, declared, canonicalDescription));
     }
 
     /** Returns the field as it appears in the canonical HTTP API, or null if it is superseded. */

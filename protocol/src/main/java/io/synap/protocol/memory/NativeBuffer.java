@@ -13,6 +13,7 @@ public final class NativeBuffer {
     private static final int BYTES_MIN = 256;
     /** Whether growth counts against the JVM's direct memory limit; see {@link #uncounted}. */
     private final boolean isCounted;
+
     private MemorySegment segment;
 
     /** Frees the malloc block that an uncounted buffer uses instead of its segment after it has grown. */

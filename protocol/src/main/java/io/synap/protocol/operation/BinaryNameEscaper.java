@@ -69,6 +69,8 @@ public final class BinaryNameEscaper {
     }
 
     private static void appendByte(StringBuilder escaped, byte value) {
-        escaped.append("\\x").append(Character.forDigit(value >> 4 & 15, 16)).append(Character.forDigit(value & 15, 16));
+        escaped.append("\\x")
+                .append(Character.forDigit(value >> 4 & 15, 16))
+                .append(Character.forDigit(value & 15, 16));
     }
 }

@@ -381,7 +381,8 @@ public final class SharedGroupOperationCodec {
         for (Target target : targets) {
             switch (target) {
                 case Target.Id id -> writeTarget(writer, TARGET_ID, id.millis(), id.number());
-                case Target.Delivery delivery -> writeTarget(writer, TARGET_DELIVERY, delivery.offset(), delivery.delivery());
+                case Target.Delivery delivery ->
+                    writeTarget(writer, TARGET_DELIVERY, delivery.offset(), delivery.delivery());
             }
         }
     }

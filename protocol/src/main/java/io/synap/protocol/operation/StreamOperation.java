@@ -195,7 +195,8 @@ public sealed interface StreamOperation extends Operation {
      * @param firstOffset the required base offset of the first in-memory chunk, which makes the operation idempotent
      * @param lastOffset the highest offset that may be sealed
      */
-    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId run) implements StreamOperation {}
+    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId run)
+            implements StreamOperation {}
 
     /**
      * Replaces a history file with a copy without the fields of removed events. It changes nothing if the room does not
@@ -203,5 +204,6 @@ public sealed interface StreamOperation extends Operation {
      *
      * @param firstOffset the offset of an event in the source file that the room or a dead letter refers to
      */
-    record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId run) implements StreamOperation {}
+    record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId run)
+            implements StreamOperation {}
 }

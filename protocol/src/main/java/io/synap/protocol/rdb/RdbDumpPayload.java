@@ -88,7 +88,9 @@ public final class RdbDumpPayload {
                 return length;
             }
         };
-        readValue(new RdbInput(stream, payload.length(), stringBytesMax).withDecompressionLimit(decompressedBytesMax), items);
+        readValue(
+                new RdbInput(stream, payload.length(), stringBytesMax).withDecompressionLimit(decompressedBytesMax),
+                items);
     }
 
     /**

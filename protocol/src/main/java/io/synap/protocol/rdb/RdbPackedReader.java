@@ -97,7 +97,9 @@ final class RdbPackedReader {
             case 3 -> readString((first & 0xf) << 8 | readUnsignedByte());
             default -> {
                 check(first <= 0xf4);
-                yield first == 0xf0 ? readString(readSigned(4)) : RdbInput.toDecimalBytes(readSigned(first == 0xf4 ? 8 : first - 0xef));
+                yield first == 0xf0
+                        ? readString(readSigned(4))
+                        : RdbInput.toDecimalBytes(readSigned(first == 0xf4 ? 8 : first - 0xef));
             }
         };
     }

@@ -143,8 +143,8 @@ final class RdbStreamReader {
 
     private void readGroup() {
         byte[] group = valueReader.readString();
-        items.accept(
-                new RdbValueElement.Group(group, readId(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.readNumber()) : -1));
+        items.accept(new RdbValueElement.Group(
+                group, readId(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.readNumber()) : -1));
         readPending();
         for (long consumers = in.readCount(); consumers > 0; consumers--) {
             byte[] consumer = valueReader.readString();
@@ -188,7 +188,8 @@ final class RdbStreamReader {
                 check(!assigned.get(index));
                 assigned.set(index);
                 int offset = index * PENDING_LONGS;
-                items.accept(new RdbValueElement.Pending(group, consumer, id, pending[offset + 2], pending[offset + 3]));
+                items.accept(
+                        new RdbValueElement.Pending(group, consumer, id, pending[offset + 2], pending[offset + 3]));
             }
         }
     }

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 /** Reads one value in any of its encodings, and emits its items. Confined to its owner. */
 final class RdbValueReader {
 
-    private static final String MODULE_NAME_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    private static final String MODULE_NAME_ALPHABET =
+            "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
     /** The kind of a quicklist node that holds one large element. */
     private static final int PLAIN_NODE = 1;
@@ -31,10 +32,12 @@ final class RdbValueReader {
             case RdbTypes.LIST -> emitItems(() -> new RdbValueElement.Element(readString()));
             case RdbTypes.SET -> emitItems(() -> new RdbValueElement.Member(readString()));
             case RdbTypes.SORTED_SET_TEXT_SCORES -> emitItems(() -> scored(readString(), readTextScore()));
-            case RdbTypes.SORTED_SET -> emitItems(() -> scored(readString(), Double.longBitsToDouble(in.readLittleEndian(8))));
+            case RdbTypes.SORTED_SET ->
+                emitItems(() -> scored(readString(), Double.longBitsToDouble(in.readLittleEndian(8))));
             case RdbTypes.HASH -> emitItems(() -> new RdbValueElement.Field(readString(), readString(), 0));
             case RdbTypes.VALKEY_HASH ->
-                emitItems(() -> new RdbValueElement.Field(readString(), readString(), Math.max(0, in.readLittleEndian(8))));
+                emitItems(() ->
+                        new RdbValueElement.Field(readString(), readString(), Math.max(0, in.readLittleEndian(8))));
             case RdbTypes.HASH_WITH_DEADLINES -> {
                 long earliest = in.readLittleEndian(8);
                 emitItems(() -> {
@@ -44,15 +47,22 @@ final class RdbValueReader {
             }
             case RdbTypes.HASH_LISTPACK_WITH_DEADLINES -> {
                 in.skip(8);
-                emitPackedItems(Format.LISTPACK, packed -> new RdbValueElement.Field(packed.next(), packed.next(), packed.nextInteger()));
+                emitPackedItems(
+                        Format.LISTPACK,
+                        packed -> new RdbValueElement.Field(packed.next(), packed.next(), packed.nextInteger()));
             }
             case RdbTypes.HASH_ZIPLIST -> emitPackedItems(Format.ZIPLIST, RdbValueReader::readField);
             case RdbTypes.HASH_LISTPACK -> emitPackedItems(Format.LISTPACK, RdbValueReader::readField);
-            case RdbTypes.SET_INTSET -> emitPackedItems(Format.INTSET, packed -> new RdbValueElement.Member(packed.next()));
-            case RdbTypes.SET_LISTPACK -> emitPackedItems(Format.LISTPACK, packed -> new RdbValueElement.Member(packed.next()));
-            case RdbTypes.SORTED_SET_ZIPLIST -> emitPackedItems(Format.ZIPLIST, packed -> scored(packed.next(), parseScore(packed.next())));
-            case RdbTypes.SORTED_SET_LISTPACK -> emitPackedItems(Format.LISTPACK, packed -> scored(packed.next(), parseScore(packed.next())));
-            case RdbTypes.LIST_ZIPLIST -> emitPackedItems(Format.ZIPLIST, packed -> new RdbValueElement.Element(packed.next()));
+            case RdbTypes.SET_INTSET ->
+                emitPackedItems(Format.INTSET, packed -> new RdbValueElement.Member(packed.next()));
+            case RdbTypes.SET_LISTPACK ->
+                emitPackedItems(Format.LISTPACK, packed -> new RdbValueElement.Member(packed.next()));
+            case RdbTypes.SORTED_SET_ZIPLIST ->
+                emitPackedItems(Format.ZIPLIST, packed -> scored(packed.next(), parseScore(packed.next())));
+            case RdbTypes.SORTED_SET_LISTPACK ->
+                emitPackedItems(Format.LISTPACK, packed -> scored(packed.next(), parseScore(packed.next())));
+            case RdbTypes.LIST_ZIPLIST ->
+                emitPackedItems(Format.ZIPLIST, packed -> new RdbValueElement.Element(packed.next()));
             case RdbTypes.LIST_OF_ZIPLISTS -> readQuicklist(Format.ZIPLIST);
             case RdbTypes.LIST_OF_LISTPACKS -> readQuicklist(Format.LISTPACK);
             case RdbTypes.STREAM_1, RdbTypes.STREAM_2, RdbTypes.STREAM_3, RdbTypes.STREAM_4, RdbTypes.STREAM_5 ->

@@ -38,7 +38,10 @@ final class CrossProtocolAttackDetector {
             return false;
         }
         return METHODS.contains(words.latin1(0))
-                || (last == 2 && (startsWith(words, 1, "/") || startsWith(words, 1, "HTTP:") || startsWith(words, 1, "HTTPS:")));
+                || (last == 2
+                        && (startsWith(words, 1, "/")
+                                || startsWith(words, 1, "HTTP:")
+                                || startsWith(words, 1, "HTTPS:")));
     }
 
     private static boolean startsWith(RespArguments words, int index, String upperCasePrefix) {

@@ -73,7 +73,12 @@ final class DoubleDigits {
         long lower = multiplyHigh(exact - below, POWER_BITS[power]) + 1;
         long distance = upper - multiplyHigh(exact, POWER_BITS[power]);
         return putShortestDigits(
-                target, upper, upper - lower, distance, fractionBits(exponent, power), -POWER_FIRST - power * POWER_STEP);
+                target,
+                upper,
+                upper - lower,
+                distance,
+                fractionBits(exponent, power),
+                -POWER_FIRST - power * POWER_STEP);
     }
 
     private static int fractionBits(int exponent, int power) {
@@ -99,7 +104,8 @@ final class DoubleDigits {
         for (int cut = RespText.length(integerPart) - 1; cut >= 0; cut--) {
             long dropped = ((integerPart % POWERS_OF_TEN[cut]) << point) + fraction;
             if (Long.compareUnsigned(dropped, width) <= 0) {
-                long digits = integerPart / POWERS_OF_TEN[cut] - roundingSteps(dropped, POWERS_OF_TEN[cut] << point, width, distance);
+                long digits = integerPart / POWERS_OF_TEN[cut]
+                        - roundingSteps(dropped, POWERS_OF_TEN[cut] << point, width, distance);
                 return putDigits(target, digits, exponent + cut);
             }
         }

@@ -110,7 +110,9 @@ public final class DoubleTextCodec {
         if (magnitude <= PLAIN_INTEGER_MAX && magnitude == Math.rint(magnitude)) {
             return RespText.putLong(position, (long) magnitude);
         }
-        return Double.isInfinite(magnitude) ? RespText.putAscii(position, "inf") : DoubleDigits.put(position, magnitude);
+        return Double.isInfinite(magnitude)
+                ? RespText.putAscii(position, "inf")
+                : DoubleDigits.put(position, magnitude);
     }
 
     /** Returns the text that {@link #put} writes. */

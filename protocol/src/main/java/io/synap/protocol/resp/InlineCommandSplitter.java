@@ -34,11 +34,15 @@ final class InlineCommandSplitter {
         while (position < end && !isSpace(RawMemory.getByte(position)) && RawMemory.getByte(position) != 0) {
             byte character = RawMemory.getByte(position);
             if (character == '"' || character == '\'') {
-                long close = character == '"' ? findClosingDoubleQuote(position + 1, end) : findClosingSingleQuote(position + 1, end);
+                long close = character == '"'
+                        ? findClosingDoubleQuote(position + 1, end)
+                        : findClosingSingleQuote(position + 1, end);
                 if (close < 0 || (close + 1 < end && !isSpace(RawMemory.getByte(close + 1)))) {
                     return -1;
                 }
-                target = character == '"' ? unescapeDouble(position + 1, close, target) : unescapeSingle(position + 1, close, target);
+                target = character == '"'
+                        ? unescapeDouble(position + 1, close, target)
+                        : unescapeSingle(position + 1, close, target);
                 position = close + 1;
                 break;
             }
@@ -85,7 +89,10 @@ final class InlineCommandSplitter {
             byte character = RawMemory.getByte(position++);
             if (character == '\\' && position < to) {
                 character = RawMemory.getByte(position++);
-                if (character == 'x' && position + 1 < to && hexDigitAt(position) >= 0 && hexDigitAt(position + 1) >= 0) {
+                if (character == 'x'
+                        && position + 1 < to
+                        && hexDigitAt(position) >= 0
+                        && hexDigitAt(position + 1) >= 0) {
                     character = (byte) (hexDigitAt(position) << 4 | hexDigitAt(position + 1));
                     position += 2;
                 } else {

@@ -31,6 +31,7 @@ public final class RespArguments {
     private long base;
     /** An offset from the base address and a length for each argument. */
     private int[] ranges = new int[32];
+
     private int count;
     private long copiedBytes;
 

@@ -20,7 +20,9 @@ public record ShardDigestRange(long seed, int bits, long round) {
     /** Returns a range that covers a small part of a shard with the given key count and size. */
     public static ShardDigestRange of(long seed, long keys, long bytes, long round) {
         return new ShardDigestRange(
-                seed, Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / PART_KEYS_MAX, bytes / PART_BYTES_MAX)), round);
+                seed,
+                Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / PART_KEYS_MAX, bytes / PART_BYTES_MAX)),
+                round);
     }
 
     /** Numbered items are assigned to parts in blocks of 256, so that a digest reads contiguous memory. */

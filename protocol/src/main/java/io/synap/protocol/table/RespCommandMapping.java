@@ -46,7 +46,8 @@ public record RespCommandMapping(
      * @param names the field's name, followed by its aliases
      * @param defaultValue the default; empty for none
      */
-    public record Argument(Field field, RespArgumentType type, List<String> names, String defaultValue) implements Part {
+    public record Argument(Field field, RespArgumentType type, List<String> names, String defaultValue)
+            implements Part {
         Argument orElse(String value) {
             return new Argument(field.optional(), type, names, value);
         }
@@ -223,7 +224,8 @@ public record RespCommandMapping(
     }
 
     public FieldSchema request() {
-        FieldSchema schema = FieldSchema.of(fields().stream().map(Argument::schemaPart).toArray(FieldSchemaPart[]::new));
+        FieldSchema schema =
+                FieldSchema.of(fields().stream().map(Argument::schemaPart).toArray(FieldSchemaPart[]::new));
         boolean blocks =
                 steps.getFirst().getLast() instanceof Word last && last.text().equals(TIMEOUT.text());
         return blocks ? schema.and(CommonCommandFields.WAIT_MS.optional()) : schema;

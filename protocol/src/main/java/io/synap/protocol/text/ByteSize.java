@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
  * powers of 1024.
  */
 public final class ByteSize {
-    private static final Pattern SIZE_PATTERN = Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?)\\s*(?:([kmgt])(?:i?b?)|b)?");
+    private static final Pattern SIZE_PATTERN =
+            Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?)\\s*(?:([kmgt])(?:i?b?)|b)?");
     private static final String[] UNITS = {"", "kb", "mb", "gb", "tb"};
 
     private ByteSize() {}

@@ -34,7 +34,8 @@ public final class FilePaths {
 
     /** Describes a file error without the file name. */
     public static String reason(IOException failure) {
-        String message = failure instanceof FileSystemException fileError ? fileError.getReason() : failure.getMessage();
+        String message =
+                failure instanceof FileSystemException fileError ? fileError.getReason() : failure.getMessage();
         return switch (failure) {
             case NoSuchFileException _ -> "there is no such file";
             case AccessDeniedException _ -> "permission denied";

@@ -5,7 +5,8 @@ import java.util.regex.Pattern;
 /** Rewrites the JSON parser's error messages for the author of the text. Stateless. */
 public final class JsonErrorMessages {
     /** A position in the text as Jackson writes it, with a note on Jackson's settings. */
-    private static final Pattern SOURCE_LOCATION = Pattern.compile("\\[Source: [^;]*; line: ([0-9]+), column: ([0-9]+)]");
+    private static final Pattern SOURCE_LOCATION =
+            Pattern.compile("\\[Source: [^;]*; line: ([0-9]+), column: ([0-9]+)]");
 
     private JsonErrorMessages() {}
 

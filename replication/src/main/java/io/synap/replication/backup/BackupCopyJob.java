@@ -22,8 +22,8 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
-import io.synap.replication.tiering.RequiredHistoryFileList;
 import io.synap.replication.tiering.HistoryFolder;
+import io.synap.replication.tiering.RequiredHistoryFileList;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -69,6 +69,7 @@ final class BackupCopyJob {
     private final Set<String> warnings = new LinkedHashSet<>();
     /** Descriptions of the data that the copy lacks, apart from history files. */
     private final List<String> gaps = new ArrayList<>();
+
     private final List<String> extraFiles = new ArrayList<>();
     private boolean lacksHistory;
     private boolean isAppliedOnly;
@@ -119,7 +120,9 @@ final class BackupCopyJob {
         if (!isComplete()) {
             resetTarget();
             String listed = warnings.stream().limit(LISTED_WARNINGS_MAX).collect(Collectors.joining("\n"));
-            String more = warnings.size() > LISTED_WARNINGS_MAX ? "\nand " + (warnings.size() - LISTED_WARNINGS_MAX) + " more" : "";
+            String more = warnings.size() > LISTED_WARNINGS_MAX
+                    ? "\nand " + (warnings.size() - LISTED_WARNINGS_MAX) + " more"
+                    : "";
             throw new IOException(source + " is incomplete:\n" + listed + more
                     + "\nNothing was restored. To restore what it has, add --allow-incomplete.");
         }

@@ -79,8 +79,8 @@ public final class BackupCreator {
                 job.copyHistory(copied.historyFiles()::contains, fileTimeout);
                 if (wasLeaderless || isLeaderless.getAsBoolean()) {
                     job.markAppliedOnly();
-                    job.warn("this member has no contact with a leader, so acknowledged writes may be missing; stop it, and back up"
-                            + " its folder");
+                    job.warn("this member has no contact with a leader, so acknowledged writes may be missing; stop it,"
+                            + " and back up its folder");
                 }
                 return job.finish(copied.manifest());
             } catch (IOException e) {

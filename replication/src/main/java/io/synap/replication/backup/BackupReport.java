@@ -39,7 +39,8 @@ public record BackupReport(
         return "%s: %s in %s, %d bytes, %s"
                 .formatted(
                         target.toAbsolutePath().normalize(),
-                        Plural.of(sequences().total(), "operation"), Plural.of(files, "file"),
+                        Plural.of(sequences().total(), "operation"),
+                        Plural.of(files, "file"),
                         bytes,
                         scope.isEmpty() ? result : result + "; " + scope);
     }

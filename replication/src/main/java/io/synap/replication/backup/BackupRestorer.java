@@ -40,14 +40,20 @@ public final class BackupRestorer {
         BackupCopyJob job = new BackupCopyJob(files, backup, directory);
         RepairPlan content = job.examineSource();
         if (AppliedIndex.isMember(backup)
-                && RaftLogTail.read(files, backup, content.keptSequences(), _ -> {}).operations() > 0) {
-            job.markIncomplete("it is the data directory of a member, and some writes are only in its Raft log; './synap backup"
-                    + " --data' includes them");
+                && RaftLogTail.read(files, backup, content.keptSequences(), _ -> {})
+                                .operations()
+                        > 0) {
+            job.markIncomplete(
+                    "it is the data directory of a member, and some writes are only in its Raft log; './synap backup"
+                            + " --data' includes them");
         }
         BackupCreator.checkFullSync(files, backup, content.keptSequences(), job);
         StorageManifest manifest = ManifestFile.read(files, backup);
         StorageManifest restored = manifest.branched(
-                ReplicationHistoryId.random(random), content.keptSequences(), ReplicationHistory.Cause.RESTORE, clock.millis());
+                ReplicationHistoryId.random(random),
+                content.keptSequences(),
+                ReplicationHistory.Cause.RESTORE,
+                clock.millis());
         List<Long> segments = WalSegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {

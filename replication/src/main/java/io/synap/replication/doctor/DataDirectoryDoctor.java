@@ -94,9 +94,11 @@ public final class DataDirectoryDoctor {
         folder.sync();
     }
 
-    private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> existingManifest) throws IOException {
+    private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> existingManifest)
+            throws IOException {
         ReplicationHistoryId id = ReplicationHistoryId.random(random);
-        StorageManifest manifest = existingManifest.isPresent() ? existingManifest.get() : rebuildManifest(directory, plan);
+        StorageManifest manifest =
+                existingManifest.isPresent() ? existingManifest.get() : rebuildManifest(directory, plan);
         long nextSegment = WalSegmentNames.list(files, directory).stream().reduce(0L, Math::max) + 1;
         quarantine(directory, plan);
         boolean logKept = plan.firstSegment() >= 0;
@@ -110,7 +112,16 @@ public final class DataDirectoryDoctor {
         if (!logKept) {
             // No log is kept, so create an empty one. The manifest is written first, because it must list the log's
             // history.
-            WalFiles.open(files, directory, WalOptions.empty(), id, nextSegment, List.of(), plan.keptSequences(), clock, random)
+            WalFiles.open(
+                            files,
+                            directory,
+                            WalOptions.empty(),
+                            id,
+                            nextSegment,
+                            List.of(),
+                            plan.keptSequences(),
+                            clock,
+                            random)
                     .close();
         }
     }

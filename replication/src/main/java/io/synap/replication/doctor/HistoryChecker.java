@@ -6,8 +6,8 @@ import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.tiering.RequiredHistoryFileList;
 import io.synap.replication.tiering.HistoryFolder;
+import io.synap.replication.tiering.RequiredHistoryFileList;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +52,13 @@ final class HistoryChecker {
         }
         if (validCount > 0) {
             findings.add(new IntegrityFinding(
-                    Severity.NOTE, "%s in %s %s valid: %d bytes".formatted(Plural.of(validCount, "file"), folder.path(), validCount == 1 ? "is" : "are", bytes)));
+                    Severity.NOTE,
+                    "%s in %s %s valid: %d bytes"
+                            .formatted(
+                                    Plural.of(validCount, "file"),
+                                    folder.path(),
+                                    validCount == 1 ? "is" : "are",
+                                    bytes)));
         }
         return findings;
     }

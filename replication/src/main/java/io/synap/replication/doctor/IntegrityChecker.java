@@ -79,7 +79,9 @@ final class IntegrityChecker {
             add(
                     Severity.NOTE,
                     "the manifest is valid: history %s, %s"
-                            .formatted(parsed.history().id(), Plural.of(parsed.snapshots().size(), "snapshot")));
+                            .formatted(
+                                    parsed.history().id(),
+                                    Plural.of(parsed.snapshots().size(), "snapshot")));
         } catch (CorruptDataException e) {
             add(Severity.DAMAGE, e.describe());
         }
@@ -114,7 +116,10 @@ final class IntegrityChecker {
             add(
                     Severity.NOTE,
                     "%s is valid: %s, taken %s"
-                            .formatted(path, Plural.of(info.sequences().total(), "operation"), Instant.ofEpochMilli(info.takenMillis())));
+                            .formatted(
+                                    path,
+                                    Plural.of(info.sequences().total(), "operation"),
+                                    Instant.ofEpochMilli(info.takenMillis())));
         } catch (CorruptDataException e) {
             add(Severity.DAMAGE, e.describe());
         }
@@ -162,7 +167,9 @@ final class IntegrityChecker {
     private void examineLogRange(List<Long> segmentNumbers, WalScanResult scan) throws IOException {
         long requiredSegment = manifest.map(StorageManifest::segmentAtLeast).orElse(0L);
         if (scan.end().segment() < requiredSegment && !(scan.endState() instanceof WalEndState.Broken)) {
-            add(Severity.DAMAGE, WalSegmentNames.path(directory, requiredSegment) + ", which was in use, is missing or empty");
+            add(
+                    Severity.DAMAGE,
+                    WalSegmentNames.path(directory, requiredSegment) + ", which was in use, is missing or empty");
         }
         if (segmentNumbers.isEmpty()) {
             return;
@@ -184,7 +191,9 @@ final class IntegrityChecker {
 
     private static String describeSize(WalScanResult scan) {
         return "%s in %s"
-                .formatted(Plural.of(scan.operations(), "operation"), Plural.of(scan.segments().size(), "segment"));
+                .formatted(
+                        Plural.of(scan.operations(), "operation"),
+                        Plural.of(scan.segments().size(), "segment"));
     }
 
     private String describeExtent(WalCorruption corruption) {
@@ -193,7 +202,9 @@ final class IntegrityChecker {
         return corruption.readable()
                 ? "%s, with operations of %s to %s"
                         .formatted(
-                                bytes, Instant.ofEpochMilli(corruption.timeFrom()), Instant.ofEpochMilli(corruption.timeTo()))
+                                bytes,
+                                Instant.ofEpochMilli(corruption.timeFrom()),
+                                Instant.ofEpochMilli(corruption.timeTo()))
                 : bytes;
     }
 
@@ -223,8 +234,8 @@ final class IntegrityChecker {
         ShardSequenceVector from = base.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
         long first = WalFiles.firstNeeded(starts, from);
         if (first >= 0) {
-            WalScanResult scan =
-                    scan(segmentNumbers.stream().filter(number -> number >= first).toList());
+            WalScanResult scan = scan(
+                    segmentNumbers.stream().filter(number -> number >= first).toList());
             if (from.isWithin(scan.sequences())) {
                 return new RepairPlan(base, first, scan.end(), scan.sequences(), highestSequences, true);
             }

@@ -1,7 +1,7 @@
 package io.synap.replication.doctor;
 
-import io.synap.protocol.text.Plural;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.text.Plural;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.history.ShardSequenceVector;
 import java.util.List;
@@ -82,7 +82,10 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                         : "the log up to segment %d, byte %d"
                                 .formatted(plan.end().segment(), plan.end().offset()));
         text.append(": %s. It would lose %s%s.\n"
-                .formatted(Plural.of(plan.keptSequences().total(), "operation"), Plural.of(plan.lost(), "known operation"), perShard(plan.keptSequences(), plan.highestSequences())));
+                .formatted(
+                        Plural.of(plan.keptSequences().total(), "operation"),
+                        Plural.of(plan.lost(), "known operation"),
+                        perShard(plan.keptSequences(), plan.highestSequences())));
         if (!plan.isLogContiguous()) {
             text.append("An operation on several shards may be incomplete.\n");
         }

@@ -151,7 +151,8 @@ public final class DiskFileStore implements FileStore {
     public Closeable lock(Path file) throws IOException {
         Path directory = file.toAbsolutePath().getParent();
         int descriptor = directory == null ? FileSyscalls.UNSUPPORTED : FileSyscalls.open(directory);
-        Closeable directoryLock = descriptor == FileSyscalls.UNSUPPORTED ? () -> {} : () -> FileSyscalls.close(descriptor);
+        Closeable directoryLock =
+                descriptor == FileSyscalls.UNSUPPORTED ? () -> {} : () -> FileSyscalls.close(descriptor);
         try {
             if (descriptor != FileSyscalls.UNSUPPORTED && FileSyscalls.isLockedByAnother(descriptor)) {
                 throw new FileLockedException(directory + " is locked by another process, or by this one");

@@ -107,8 +107,9 @@ final class FileSyscalls {
     static boolean isLockedByAnother(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
-            int result =
-                    Locking.FLOCK.isEmpty() ? 0 : (int) Locking.FLOCK.get().invokeExact(state, descriptor, LOCK_EXCLUSIVE_NON_BLOCKING);
+            int result = Locking.FLOCK.isEmpty()
+                    ? 0
+                    : (int) Locking.FLOCK.get().invokeExact(state, descriptor, LOCK_EXCLUSIVE_NON_BLOCKING);
             // On systems with flock, errno is the only member of the captured state, so it is at offset 0.
             int errno = state.get(ValueLayout.JAVA_INT, 0);
             return result != 0 && (errno == EWOULDBLOCK_LINUX || errno == EWOULDBLOCK_MACOS);

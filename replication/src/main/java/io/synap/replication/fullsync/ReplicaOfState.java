@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param completeAt the sequences from which the data is consistent after a full sync; before them it must not be
  *     served
  */
-public record ReplicaOfState(String primary, String configured, boolean replacesUnrelatedData, ShardSequenceVector completeAt) {
+public record ReplicaOfState(
+        String primary, String configured, boolean replacesUnrelatedData, ShardSequenceVector completeAt) {
     public static final String NAME = "REPLICA";
 
     /** A marker file that shows the loss of {@link #NAME} on a standalone replica. */

@@ -321,7 +321,8 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** Deletes the segments that contain only operations up to these sequences, except those that are held. */
     public int trim(ShardSequenceVector sequences) throws IOException {
-        return chain.trim(sequences, holds.firstNeededSegment(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
+        return chain.trim(
+                sequences, holds.firstNeededSegment(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
     }
 
     /** The parts of the log that are kept for replicas. */
@@ -417,7 +418,10 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 markIfIdle();
                 park();
             }
-        } else if (defersWrites && idleIterations == 0 && ring.isHalfEmpty() && System.nanoTime() - lastTailedNanos > IDLE_NANOS) {
+        } else if (defersWrites
+                && idleIterations == 0
+                && ring.isHalfEmpty()
+                && System.nanoTime() - lastTailedNanos > IDLE_NANOS) {
             LockSupport.parkNanos(DEFER_NANOS);
         } else if ((defersWrites || idleIterations > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
             park();

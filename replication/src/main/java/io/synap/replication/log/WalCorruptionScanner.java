@@ -20,6 +20,7 @@ final class WalCorruptionScanner {
 
     /** The highest position that is known to have been synced. */
     private WalPosition provenSynced;
+
     private long bytesAfter;
     private boolean hasValidRecords;
     private long firstTimeMillis = Long.MAX_VALUE;

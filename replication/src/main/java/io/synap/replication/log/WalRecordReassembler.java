@@ -69,7 +69,8 @@ public final class WalRecordReassembler implements Closeable {
      * Like {@link #next(WalRecordBuilder, IntToLongFunction)}, but also accepts digest records and passes them to the
      * listener.
      */
-    boolean next(WalRecordBuilder target, IntToLongFunction appliedSequence, @Nullable Consumer<ShardDigest> digestListener)
+    boolean next(
+            WalRecordBuilder target, IntToLongFunction appliedSequence, @Nullable Consumer<ShardDigest> digestListener)
             throws IOException {
         while (writeOffset - readOffset >= WalRecordFormat.HEADER_BYTES) {
             long record = buffer.address() + readOffset;
@@ -107,8 +108,8 @@ public final class WalRecordReassembler implements Closeable {
         return allMatched;
     }
 
-    private static boolean readNewOperations(long record, long length, WalRecordBuilder target, IntToLongFunction appliedSequence)
-            throws IOException {
+    private static boolean readNewOperations(
+            long record, long length, WalRecordBuilder target, IntToLongFunction appliedSequence) throws IOException {
         int count = WalRecordFormat.partCount(record);
         if (WalRecordFormat.type(record) != WalRecordFormat.OPERATIONS
                 || !WalScanner.isWellFormed(record, length, count)) {

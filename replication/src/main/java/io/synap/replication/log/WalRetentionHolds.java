@@ -49,6 +49,9 @@ public final class WalRetentionHolds {
      */
     synchronized long firstNeededSegment(LongUnaryOperator bytesFrom) {
         firstSegmentByReplica.values().removeIf(segment -> bytesFrom.applyAsLong(segment) > bytesMax);
-        return firstSegmentByReplica.values().stream().mapToLong(Long::longValue).min().orElse(Long.MAX_VALUE);
+        return firstSegmentByReplica.values().stream()
+                .mapToLong(Long::longValue)
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 }

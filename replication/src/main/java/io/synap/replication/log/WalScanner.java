@@ -95,7 +95,8 @@ public final class WalScanner {
         return endState instanceof WalEndState.Torn torn
                 ? new WalEndState.Broken(torn.damage())
                 : new WalCorruptionScanner(files, directory, syncedPosition, sequences)
-                        .classifyAsBroken(WalSegmentNames.path(directory, end.segment()), end, "the end of the log is missing");
+                        .classifyAsBroken(
+                                WalSegmentNames.path(directory, end.segment()), end, "the end of the log is missing");
     }
 
     private WalEndState missingSegmentEndState(long number, List<Long> laterSegments) throws IOException {
@@ -124,9 +125,12 @@ public final class WalScanner {
                     outcome = reader.next();
                 }
             }
-            return failure == null && outcome == WalSegmentReader.Outcome.INVALID ? checksumMismatchEndState(reader, laterSegments) : failure;
+            return failure == null && outcome == WalSegmentReader.Outcome.INVALID
+                    ? checksumMismatchEndState(reader, laterSegments)
+                    : failure;
         } catch (CorruptDataException e) {
-            WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(files, directory, syncedPosition, sequences);
+            WalCorruptionScanner corruptionScanner =
+                    new WalCorruptionScanner(files, directory, syncedPosition, sequences);
             corruptionScanner.scanSegments(laterSegments);
             return corruptionScanner.classifyAsBroken(e.file(), new WalPosition(number, 0), e.problem());
         }
@@ -140,7 +144,8 @@ public final class WalScanner {
         return corruptionScanner.classify(reader.path(), position, "the checksum of the record does not match");
     }
 
-    private WalEndState brokenEndState(WalSegmentReader reader, List<Long> laterSegments, String problem) throws IOException {
+    private WalEndState brokenEndState(WalSegmentReader reader, List<Long> laterSegments, String problem)
+            throws IOException {
         WalPosition position = reader.position();
         WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(files, directory, syncedPosition, sequences);
         corruptionScanner.scanRest(reader);
@@ -149,7 +154,8 @@ public final class WalScanner {
     }
 
     /** Checks the first record of a segment: it must continue the previous segment. */
-    private @Nullable WalEndState readStartRecord(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
+    private @Nullable WalEndState readStartRecord(WalSegmentReader reader, List<Long> laterSegments)
+            throws IOException {
         long record = reader.record();
         if (WalRecordFormat.type(record) != WalRecordFormat.START) {
             return brokenEndState(reader, laterSegments, "the first record of the segment is not a start record");
@@ -172,8 +178,8 @@ public final class WalScanner {
      */
     private WalEndState gapEndState(WalSegmentReader reader, List<Long> laterSegments, long[] start, WalPosition synced)
             throws IOException {
-        WalCorruptionScanner corruptionScanner =
-                new WalCorruptionScanner(files, directory, synced.isAfter(syncedPosition) ? synced : syncedPosition, sequences);
+        WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(
+                files, directory, synced.isAfter(syncedPosition) ? synced : syncedPosition, sequences);
         corruptionScanner.scanRest(reader);
         corruptionScanner.scanSegments(laterSegments);
         String problem = "operations between this segment and the next one are missing";

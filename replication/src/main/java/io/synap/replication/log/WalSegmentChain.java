@@ -377,7 +377,8 @@ final class WalSegmentChain implements Closeable {
     /** The numbers of the segments that contain everything after these sequences, ascending. */
     synchronized List<Long> segmentsFrom(ShardSequenceVector sequences) {
         int first = 0;
-        while (first + 1 < liveSegments.size() && liveSegments.get(first + 1).start().isWithin(sequences)) {
+        while (first + 1 < liveSegments.size()
+                && liveSegments.get(first + 1).start().isWithin(sequences)) {
             first++;
         }
         return liveSegments.subList(first, liveSegments.size()).stream()

@@ -53,7 +53,11 @@ public final class WalTailer implements Closeable {
     private long[] operationAddresses = new long[8];
 
     /** Starts at a position after which all operations that follow the sequences are found. */
-    WalTailer(WalSegmentChain chain, SparseWalIndex sparseIndex, SparseWalIndex.Mark start, ShardSequenceVector startSequences) {
+    WalTailer(
+            WalSegmentChain chain,
+            SparseWalIndex sparseIndex,
+            SparseWalIndex.Mark start,
+            ShardSequenceVector startSequences) {
         this.chain = chain;
         this.sparseIndex = sparseIndex;
         this.startSequences = startSequences.toArray();

@@ -64,7 +64,8 @@ public record AppliedIndex(
         ShardSequenceVector sequences = lines.length > 4 && lines[4].startsWith(SEQUENCES)
                 ? ShardSequenceVector.parse(lines[4].substring(SEQUENCES.length()))
                 : null;
-        return new AppliedIndex(parseValue(lines[0]), parseValue(lines[1]), parseValue(lines[2]), parseValue(lines[3]), sequences);
+        return new AppliedIndex(
+                parseValue(lines[0]), parseValue(lines[1]), parseValue(lines[2]), parseValue(lines[3]), sequences);
     }
 
     String print() {

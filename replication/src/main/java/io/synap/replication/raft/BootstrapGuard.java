@@ -67,7 +67,9 @@ public final class BootstrapGuard {
             }
             RaftGroupClient nodeClient = group.newClientFor(List.of(node));
             if (hasCluster(nodeClient, node)) {
-                LOG.info("{} belongs to a cluster, so this server joins it instead of bootstrapping a new cluster", node);
+                LOG.info(
+                        "{} belongs to a cluster, so this server joins it instead of bootstrapping a new cluster",
+                        node);
                 nodeDirectory.store(nodeClient.members());
                 forbid();
                 group.setClusterId(nodeClient.raftGroup().getGroupId());

@@ -167,7 +167,9 @@ final class ClusterJoiner implements AutoCloseable {
         }
         // Evaluate this before findCluster, so that the nodes of a directory that has just become complete are still
         // queried.
-        boolean awaitsDirectory = isBootstrapMember && System.nanoTime() - startNanos < GRACE_NANOS && !guard.directoryContainsAll(group.members());
+        boolean awaitsDirectory = isBootstrapMember
+                && System.nanoTime() - startNanos < GRACE_NANOS
+                && !guard.directoryContainsAll(group.members());
         String discoveredMember = membership.state() == State.EMPTY ? guard.findCluster(group) : null;
         if (discoveredMember != null) {
             return join(discoveredMember);
@@ -183,7 +185,8 @@ final class ClusterJoiner implements AutoCloseable {
             return false;
         }
         if (!bootstrapping && isBootstrapMember) {
-            warnOnce("a spare cannot bootstrap a cluster; start the others with a list that does not name it (cluster.nodes)");
+            warnOnce("a spare cannot bootstrap a cluster; start the others with a list that does not name it"
+                    + " (cluster.nodes)");
         }
         List<ClusterMember> initialVoters = group.initialVoters();
         if (!bootstrapping || awaitsDirectory || !initialVoters.contains(self)) {
@@ -219,7 +222,9 @@ final class ClusterJoiner implements AutoCloseable {
             return false;
         }
         ClusterStatus.MemberProgress ownProgress = status.member(self.name()).orElse(null);
-        if (ownProgress != null && membership.hasRaftGroup() && ownProgress.member().equals(self)) {
+        if (ownProgress != null
+                && membership.hasRaftGroup()
+                && ownProgress.member().equals(self)) {
             if (!monitor.isVoter()) {
                 return false;
             }

@@ -144,8 +144,8 @@ public final class ClusterQuorumRecovery implements Closeable {
         }
     }
 
-    private static void ensureNotRunningAsMember(RaftGroupClient group, ClusterMember member, RaftGroupId formerClusterId)
-            throws IOException {
+    private static void ensureNotRunningAsMember(
+            RaftGroupClient group, ClusterMember member, RaftGroupId formerClusterId) throws IOException {
         Optional<RaftGroupId> id;
         try {
             id = group.clusterId(member);
@@ -156,7 +156,8 @@ public final class ClusterQuorumRecovery implements Closeable {
                             + member.name(),
                     e);
         }
-        if (id.filter(clusterId -> FormerMemberFence.supersedes(clusterId, formerClusterId)).isPresent()) {
+        if (id.filter(clusterId -> FormerMemberFence.supersedes(clusterId, formerClusterId))
+                .isPresent()) {
             throw FormerMemberFence.alreadyRecoveredException(member.name());
         }
         if (id.equals(Optional.of(formerClusterId))) {
@@ -172,7 +173,8 @@ public final class ClusterQuorumRecovery implements Closeable {
      */
     public void recover(boolean withTail) throws IOException {
         // Write the marker first: once the folder has uncommitted operations, it must never rejoin the former cluster.
-        ChecksummedTextFile.write(files, directory, FormerMemberFence.RECOVERING, HEADER + newClusterId.getUuid() + "\n");
+        ChecksummedTextFile.write(
+                files, directory, FormerMemberFence.RECOVERING, HEADER + newClusterId.getUuid() + "\n");
         Path raftDirectory = directory.resolve(AppliedIndex.RAFT_DIRECTORY);
         if (formerClusterId != null) {
             if (withTail) {
@@ -204,7 +206,8 @@ public final class ClusterQuorumRecovery implements Closeable {
         ShardSequenceVector logged = persistence.recovery().sequences();
         // Branch the history: the former cluster may have committed other operations, so its replicas share no history
         // with the tail.
-        var _ = persistence.manifest()
+        var _ = persistence
+                .manifest()
                 .change(manifest -> manifest.branched(
                         ReplicationHistoryId.random(random), logged, ReplicationHistory.Cause.REPAIR, clock.millis()));
         var _ = RaftLogTail.read(files, directory, logged, record -> {

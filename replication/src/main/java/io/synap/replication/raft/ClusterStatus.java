@@ -66,7 +66,9 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
 
     /** Returns the voters, except for the one with this name. */
     public List<ClusterMember> votersExcept(String excludedName) {
-        return voters().stream().filter(progress -> !progress.name().equals(excludedName)).toList();
+        return voters().stream()
+                .filter(progress -> !progress.name().equals(excludedName))
+                .toList();
     }
 
     /** The same status with these spares after the members. */
@@ -98,7 +100,8 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .max()
                 .orElse(-1);
-        RaftConfigurationProto configuration = newestReply.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
+        RaftConfigurationProto configuration =
+                newestReply.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
         String leader = leader(newestReply.getRoleInfoProto());
         List<MemberProgress> states = new ArrayList<>();
         for (RaftPeerProto peer : configuration.getPeersList()) {
@@ -113,7 +116,11 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
     }
 
     private static MemberProgress progressOf(
-            RaftPeerProto peer, Role role, GroupInfoReply newestReply, Collection<GroupInfoReply> replies, long commitIndex) {
+            RaftPeerProto peer,
+            Role role,
+            GroupInfoReply newestReply,
+            Collection<GroupInfoReply> replies,
+            long commitIndex) {
         String name = ClusterMember.name(peer);
         OptionalLong silentMillis = newestReply.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
                 .filter(follower -> ClusterMember.name(follower.getId()).equals(name))

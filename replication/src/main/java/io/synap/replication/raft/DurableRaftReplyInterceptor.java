@@ -39,9 +39,11 @@ final class DurableRaftReplyInterceptor implements ServerInterceptor {
     private Object toDurableReply(Object reply) {
         if (reply instanceof RequestVoteReplyProto vote && vote.getServerReply().getSuccess()) {
             stateMachine.recordVote();
-        } else if (reply instanceof AppendEntriesReplyProto appendReply && appendReply.getResult() == AppendResult.SUCCESS) {
+        } else if (reply instanceof AppendEntriesReplyProto appendReply
+                && appendReply.getResult() == AppendResult.SUCCESS) {
             RaftLog log = stateMachine.division().getRaftLog();
-            AppendEntriesReplyProto limitedReply = limitToFlushed(appendReply, log.getFlushIndex(), log.getLastCommittedIndex());
+            AppendEntriesReplyProto limitedReply =
+                    limitToFlushed(appendReply, log.getFlushIndex(), log.getLastCommittedIndex());
             if (limitedReply.getMatchIndex() >= 0) {
                 stateMachine.recordAcknowledged(limitedReply.getTerm(), limitedReply.getMatchIndex());
             }

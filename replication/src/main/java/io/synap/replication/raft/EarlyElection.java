@@ -249,7 +249,8 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         Map<String, LeaderSuspicion> others = new HashMap<>();
         responses.forEach((name, response) -> others.put(name, response.suspicion()));
         others.keySet().retainAll(voters.stream().map(ClusterMember::name).toList());
-        boolean awaitsStragglers = others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < STRAGGLER_WAIT_NANOS_MAX;
+        boolean awaitsStragglers =
+                others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < STRAGGLER_WAIT_NANOS_MAX;
         LeaderSuspicion ownSuspicion = suspicion();
         if (awaitsStragglers
                 || declinesCandidacy.getAsBoolean()
@@ -260,21 +261,24 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         // Ratis refuses unless this entry is of the current term, so a late attempt cannot end a later term.
         StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(header(member, leader, member.getId()))
-                .setLeaderLastEntry(
-                        TermIndex.valueOf(ownSuspicion.getLastTerm(), ownSuspicion.getLastIndex()).toProto())
+                .setLeaderLastEntry(TermIndex.valueOf(ownSuspicion.getLastTerm(), ownSuspicion.getLastIndex())
+                        .toProto())
                 .build();
         if (guard.startElection(member.getRaftServer(), request)
                 .getServerReply()
                 .getSuccess()) {
             electionsStarted.increment();
             LOG.info(
-                    "a majority suspects the leader {}, so this server starts an election (current term {})", ClusterMember.name(leader), attemptedTerm);
+                    "a majority suspects the leader {}, so this server starts an election (current term {})",
+                    ClusterMember.name(leader),
+                    attemptedTerm);
         }
         return true;
     }
 
     /** Whether a majority suspects the leader of this member's term, and this member has the newest log. The first name wins a tie. */
-    static boolean isCandidate(String self, LeaderSuspicion ownSuspicion, Map<String, LeaderSuspicion> others, int voters) {
+    static boolean isCandidate(
+            String self, LeaderSuspicion ownSuspicion, Map<String, LeaderSuspicion> others, int voters) {
         int suspectingCount = 1;
         for (Map.Entry<String, LeaderSuspicion> entry : others.entrySet()) {
             LeaderSuspicion other = entry.getValue();
@@ -322,7 +326,8 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         long requestedNanos = System.nanoTime();
         LeaderSuspicion suspicion = group.call(other.name(), REQUEST).getSuspicion();
         Response previous = responses.put(other.name(), new Response(suspicion, requestedNanos));
-        if (suspicion.getSuspects() && (previous == null || !previous.suspicion().getSuspects())) {
+        if (suspicion.getSuspects()
+                && (previous == null || !previous.suspicion().getSuspects())) {
             LockSupport.unpark(thread);
         }
     }

@@ -75,7 +75,8 @@ final class LeaderFailureDetector {
     synchronized long tick(boolean hasLeader) {
         long now = clock.getAsLong();
         lastContactNanos = now - silenceNanos(now);
-        long delay = hasLeader && (streamClosed || now - lastContactNanos >= OVERDUE_NANOS) ? SHORT_TICK_NANOS : TICK_NANOS;
+        long delay =
+                hasLeader && (streamClosed || now - lastContactNanos >= OVERDUE_NANOS) ? SHORT_TICK_NANOS : TICK_NANOS;
         nextTickNanos = now + delay;
         return delay;
     }

@@ -43,7 +43,8 @@ public record MemberCapabilities(String version, int levelMax, int level, Map<St
         List<String> differences = new ArrayList<>();
         new TreeMap<>(limits).forEach((name, value) -> {
             String otherValue = other.limits.getOrDefault(name, value);
-            if (!value.equals(otherValue) && !(name.equals(MEMORY) && isSimilar(memoryBytesMax(), other.memoryBytesMax()))) {
+            if (!value.equals(otherValue)
+                    && !(name.equals(MEMORY) && isSimilar(memoryBytesMax(), other.memoryBytesMax()))) {
                 differences.add(name + ": " + value + " instead of " + otherValue);
             }
         });

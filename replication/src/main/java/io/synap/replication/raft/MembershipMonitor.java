@@ -125,7 +125,9 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * follows it. A member that was added meanwhile is skipped, because its address only arrives with its entries.
      */
     private void ensureRollbackCheckedWith(RaftPeerId sender) throws IOException {
-        if (startIndex.isEmpty() || rollbackCheckedWith.contains(sender) || group.raftGroup().getPeer(sender) == null) {
+        if (startIndex.isEmpty()
+                || rollbackCheckedWith.contains(sender)
+                || group.raftGroup().getPeer(sender) == null) {
             return;
         }
         if (!exchangeWith(sender)) {
@@ -258,7 +260,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
 
     private void recordCommitIndexes(RaftServer.Division division) {
         division.getCommitInfos()
-                .forEach(commitInfo -> matchIndexes.acknowledge(ClusterMember.name(commitInfo.getServer()), commitInfo.getCommitIndex()));
+                .forEach(commitInfo -> matchIndexes.acknowledge(
+                        ClusterMember.name(commitInfo.getServer()), commitInfo.getCommitIndex()));
     }
 
     /**
@@ -296,20 +299,23 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private static boolean hasUnreachableMember(RaftServer.Division division) {
         return division.getInfo().getLeaderId() == null
                 || division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                        .anyMatch(follower -> follower.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
+                        .anyMatch(follower ->
+                                follower.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
     }
 
     private void checkFence(Map<String, RaftGroupId> ids) throws IOException {
-        FormerMemberFence.fenceIfSuperseded(group.raftGroup().getGroupId(), ids.values(), promotion.files(), promotion.directory());
+        FormerMemberFence.fenceIfSuperseded(
+                group.raftGroup().getGroupId(), ids.values(), promotion.files(), promotion.directory());
     }
 
     private void checkMembership() throws IOException {
         Optional<RaftServer.Division> localDivision = division();
-        boolean stopped = localDivision.filter(
-                        division -> division.getInfo().getLifeCycleState().isClosingOrClosed())
+        boolean stopped = localDivision
+                .filter(division -> division.getInfo().getLifeCycleState().isClosingOrClosed())
                 .isPresent();
-        boolean leaderless =
-                localDivision.filter(division -> division.getInfo().getLeaderId() == null).isPresent();
+        boolean leaderless = localDivision
+                .filter(division -> division.getInfo().getLeaderId() == null)
+                .isPresent();
         if (membership.wasPromoted()
                 && (stopped || leaderless || membership.state() == State.REMOVED)
                 && becomeSpareIfReplaced()) {
@@ -375,8 +381,9 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         ids.values().removeIf(id -> id.equals(ownId) || FormerMemberFence.supersedes(ownId, id));
         List<String> foreignNames = List.copyOf(ids.keySet());
         if (2 * foreignNames.size() > group.raftGroup().getPeers().size()) {
-            throw new IOException("the folder of this server belongs to another cluster than "
-                    + String.join(" and ", foreignNames) + "; start it with its own folder, or with an empty one (--data)");
+            throw new IOException(
+                    "the folder of this server belongs to another cluster than " + String.join(" and ", foreignNames)
+                            + "; start it with its own folder, or with an empty one (--data)");
         }
         if (!foreignNames.isEmpty() && !foreignNames.equals(foreignMembers)) {
             LOG.warn("{} and this server have the folders of different clusters", String.join(", ", foreignNames));

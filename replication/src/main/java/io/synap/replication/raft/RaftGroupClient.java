@@ -282,7 +282,8 @@ public final class RaftGroupClient {
     /** Opens a connection to a member for RPCs between shard groups. Call {@link #discover} first. */
     public ShardGroupRpcConnection connect(String name, Duration timeout) {
         TimeDuration ratisTimeout = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        return new ShardGroupRpcConnection(client(name, ratisTimeout), member(name).id());
+        return new ShardGroupRpcConnection(
+                client(name, ratisTimeout), member(name).id());
     }
 
     /** Creates a client for other members that shares this client's certificates. */
@@ -330,7 +331,9 @@ public final class RaftGroupClient {
         List<GroupInfoReply> responses =
                 collect(queriedMembers.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
         if (responses.isEmpty()) {
-            throw new IOException("no member of the cluster responds; a new cluster is bootstrapped once all its members are running");
+            throw new IOException(
+                    "no member of the cluster responds; a new cluster is bootstrapped once all its members are"
+                            + " running");
         }
         return ClusterStatus.of(responses);
     }
@@ -395,7 +398,8 @@ public final class RaftGroupClient {
             return BootstrapStage.NONE;
         }
         GroupInfoReply groupInfo = response.get();
-        List<RaftPeer> peers = groupInfo.getConf()
+        List<RaftPeer> peers = groupInfo
+                .getConf()
                 .map(members -> ProtoUtils.toRaftPeers(members.getPeersList()))
                 .orElse(List.of());
         LogInfoProto log = groupInfo.getLogInfoProto();

@@ -44,7 +44,10 @@ final class RaftLeadershipTransfer {
             }
         }
         if (electionRequested && isLeaderInTerm(member.getInfo(), term)) {
-            LOG.warn("no successor has taken over in time, so leader {} of term {} steps down", ClusterMember.name(member.getId()), term);
+            LOG.warn(
+                    "no successor has taken over in time, so leader {} of term {} steps down",
+                    ClusterMember.name(member.getId()),
+                    term);
             stepDown(member);
         }
         return !isLeaderInTerm(member.getInfo(), term);
@@ -60,8 +63,7 @@ final class RaftLeadershipTransfer {
                 // A slow disk takes longer than the timeout to store the vote for the successor.
                 return true;
             }
-            LOG.warn(
-                    "the leadership transfer to {} has failed: {}", ClusterMember.name(successor), e.getMessage());
+            LOG.warn("the leadership transfer to {} has failed: {}", ClusterMember.name(successor), e.getMessage());
             return String.valueOf(e.getMessage()).contains("TIMED_OUT") && hasWholeLog(member, successor);
         }
     }
@@ -103,8 +105,8 @@ final class RaftLeadershipTransfer {
         }
     }
 
-    private static void sendTransferRequest(RaftServer.Division member, @Nullable RaftPeerId successor, long timeoutMillis)
-            throws IOException {
+    private static void sendTransferRequest(
+            RaftServer.Division member, @Nullable RaftPeerId successor, long timeoutMillis) throws IOException {
         RaftClientReply reply = member.getRaftServer()
                 .transferLeadership(new TransferLeadershipRequest(
                         ClientId.randomId(),

@@ -29,7 +29,8 @@ final class RaftLogRetention {
      */
     static long purgeIndex(
             Path folder, Collection<RaftPeer> members, Collection<CommitInfoProto> commits, boolean servedFullSync) {
-        long lastUnneededIndex = servedFullSync ? -1 : RaftLogSegment.lastPurgeableIndex(folder, BYTES_MIN, ENTRIES_MIN);
+        long lastUnneededIndex =
+                servedFullSync ? -1 : RaftLogSegment.lastPurgeableIndex(folder, BYTES_MIN, ENTRIES_MIN);
         for (RaftPeer member : members) {
             long commitIndex = commits.stream()
                     .filter(commitInfo ->

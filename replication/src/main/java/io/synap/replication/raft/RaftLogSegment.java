@@ -159,7 +159,9 @@ final class RaftLogSegment {
         }
         RaftLogSegment logSegment = new RaftLogSegment(files.getFirst());
         Scan scan = logSegment.scan(index - 1, null);
-        return scan.next() == index && scan.following().isIntact() ? logSegment.parse(scan.end(), scan.following()) : null;
+        return scan.next() == index && scan.following().isIntact()
+                ? logSegment.parse(scan.end(), scan.following())
+                : null;
     }
 
     /**
@@ -182,7 +184,8 @@ final class RaftLogSegment {
         if (!isOpen && next <= lastIndex) {
             throw new CorruptDataException(path, end, "entry " + next + " of the Raft log is missing or damaged");
         }
-        return new Extent(firstIndexOf(path), next, isOpen && !(hasHeader && logSegment.isZero(end, logSegment.bytes.length)));
+        return new Extent(
+                firstIndexOf(path), next, isOpen && !(hasHeader && logSegment.isZero(end, logSegment.bytes.length)));
     }
 
     /** Whether the log has an open segment whose end is incomplete. */
@@ -330,7 +333,9 @@ final class RaftLogSegment {
      * @param mustBeLast whether an intact entry after it counts as damage
      */
     private void ensureTorn(int start, Entry entry, boolean mustBeLast) throws CorruptDataException {
-        if (!isTorn(start, entry.end()) || hasFlippedBit(start, entry) || (mustBeLast && isFollowedByIntactEntry(entry))) {
+        if (!isTorn(start, entry.end())
+                || hasFlippedBit(start, entry)
+                || (mustBeLast && isFollowedByIntactEntry(entry))) {
             throw new CorruptDataException(path, start, "an entry of the cluster is damaged");
         }
     }

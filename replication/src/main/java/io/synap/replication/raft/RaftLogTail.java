@@ -38,8 +38,8 @@ public final class RaftLogTail {
                         + " never acknowledged");
             }
             if (!damage.isEmpty()) {
-                warnings.add("the Raft log is unusable after entry " + index + ", so acknowledged writes may be missing: "
-                        + damage);
+                warnings.add("the Raft log is unusable after entry " + index
+                        + ", so acknowledged writes may be missing: " + damage);
             }
             return warnings;
         }

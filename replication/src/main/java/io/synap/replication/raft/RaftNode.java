@@ -159,7 +159,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             // A server that is catching up starts without peers, because the configured list would let it vote before
             // it was added.
             builder.setGroup(group.withMembers(
-                    initialState == State.CATCHING_UP ? List.of() : isSoleInitialVoter ? List.of(self) : group.initialVoters()));
+                    initialState == State.CATCHING_UP
+                            ? List.of()
+                            : isSoleInitialVoter ? List.of(self) : group.initialVoters()));
         }
         RaftServer server = builder.build();
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
@@ -382,7 +384,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * Whether a directory has applied an entry of this cluster after the index, and its data still contains that entry.
      */
     public static boolean hasAppliedAfter(ReplicationStorage storage, String clusterId, long index) throws IOException {
-        AppliedIndex ownApplied = hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
+        AppliedIndex ownApplied =
+                hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
         if (ownApplied == null || ownApplied.index() <= index) {
             return false;
         }
@@ -396,7 +399,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      */
     public static boolean canResumeAt(ReplicationStorage storage, String clusterId, AppliedIndex target)
             throws IOException {
-        AppliedIndex ownApplied = hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
+        AppliedIndex ownApplied =
+                hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
         return ownApplied == null
                 || ownApplied.index() <= target.index()
                 || hasAppliedAfter(storage, clusterId, target.index())
@@ -463,8 +467,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     /** This member's local view of the cluster. It does not block. */
     public ClusterStatus status() throws IOException {
-        return ClusterStatus.of(List.of(server.getGroupInfo(
-                new GroupInfoRequest(clientId, server.getId(), group.raftGroup().getGroupId(), lastCallId.incrementAndGet()))));
+        return ClusterStatus.of(List.of(server.getGroupInfo(new GroupInfoRequest(
+                clientId, server.getId(), group.raftGroup().getGroupId(), lastCallId.incrementAndGet()))));
     }
 
     /**

@@ -351,7 +351,8 @@ final class RaftStateMachine extends BaseStateMachine {
         }
         try {
             if (log.applyCommitted(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
-                applied = new AppliedIndex(entry.getTerm(), entry.getIndex(), log.term(), log.lastEntryNumber(), log.lastEntrySequences());
+                applied = new AppliedIndex(
+                        entry.getTerm(), entry.getIndex(), log.term(), log.lastEntryNumber(), log.lastEntrySequences());
             }
             bytesSinceCheckpoint += Math.max(content.length, ENTRY_BYTES_MIN);
             if (bytesSinceCheckpoint >= CHECKPOINT_BYTES) {
@@ -463,7 +464,9 @@ final class RaftStateMachine extends BaseStateMachine {
         } else if (isLeader) {
             roleListener.onStepDown();
         } else {
-            roleListener.onLeaderChanged(leader == null ? null : ClusterMember.name(leader), division().getInfo().getCurrentTerm());
+            roleListener.onLeaderChanged(
+                    leader == null ? null : ClusterMember.name(leader),
+                    division().getInfo().getCurrentTerm());
         }
     }
 

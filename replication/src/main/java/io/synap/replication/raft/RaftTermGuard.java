@@ -261,8 +261,8 @@ final class RaftTermGuard {
      *
      * @param isFollowerAfter tests whether this member is a follower after a reply
      */
-    private <T> T callEndingCandidacy(RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> isFollowerAfter)
-            throws IOException {
+    private <T> T callEndingCandidacy(
+            RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> isFollowerAfter) throws IOException {
         rpcTerm = member.getInfo().getCurrentTerm();
         try {
             T reply = rpc.call();

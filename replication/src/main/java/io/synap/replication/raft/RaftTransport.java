@@ -45,7 +45,8 @@ final class RaftTransport implements RpcType {
                         server,
                         leader,
                         member,
-                        () -> server.getStateMachine() instanceof RaftStateMachine stateMachine && stateMachine.hasUnproposedRecords());
+                        () -> server.getStateMachine() instanceof RaftStateMachine stateMachine
+                                && stateMachine.hasUnproposedRecords());
             }
         };
     }

@@ -26,8 +26,9 @@ public final class SpareToLeaderConnection implements Closeable {
 
     /** Fetches the cluster status as the presumed leader sees it. */
     public ClusterStatus status() throws IOException {
-        return call(raftClient -> ClusterStatus.of(List.of(
-                raftClient.getGroupManagementApi(leader.id()).info(group.raftGroup().getGroupId()))));
+        return call(raftClient -> ClusterStatus.of(List.of(raftClient
+                .getGroupManagementApi(leader.id())
+                .info(group.raftGroup().getGroupId()))));
     }
 
     /** Fetches the leader's own status. */

@@ -87,7 +87,8 @@ final class TornTailGuard implements RaftTermGuard.Listener {
         if (request.getLeaderTerm() > catchUpTarget.getTerm()) {
             // The leader can still count an earlier acknowledgement for the entries that it has sent.
             long lastSentIndex = request.getPreviousLog().getIndex() + request.getEntriesCount();
-            catchUpTarget = TermIndex.valueOf(request.getLeaderTerm(), Math.max(lastSentIndex, request.getLeaderCommit()));
+            catchUpTarget =
+                    TermIndex.valueOf(request.getLeaderTerm(), Math.max(lastSentIndex, request.getLeaderCommit()));
         }
         // The commit index of a leader covers the earlier terms only when it is in its own term.
         long commitIndex = log.getLastCommittedIndex();
@@ -114,7 +115,9 @@ final class TornTailGuard implements RaftTermGuard.Listener {
     public synchronized boolean countsVote(RequestVoteRequestProto request, RequestVoteReplyProto reply)
             throws IOException {
         if (isRestricted && reply.hasLastEntry()) {
-            recordLastEntry(RaftPeerId.valueOf(request.getServerRequest().getReplyId()), TermIndex.valueOf(reply.getLastEntry()));
+            recordLastEntry(
+                    RaftPeerId.valueOf(request.getServerRequest().getReplyId()),
+                    TermIndex.valueOf(reply.getLastEntry()));
         }
         if (isRestricted && isMostUpToDate(TermIndex.valueOf(request.getCandidateLastEntry()))) {
             liftRestriction();

@@ -26,7 +26,8 @@ final class BandwidthLimiter {
     void recordSent(long bytes) {
         long rate = bytesPerSecondMax.getAsLong();
         if (rate > 0) {
-            nextSendNanos = Math.max(nextSendNanos, nanoClock.getAsLong() - BURST_NANOS_MAX) + (long) (bytes * NANOS_PER_SECOND / rate);
+            nextSendNanos = Math.max(nextSendNanos, nanoClock.getAsLong() - BURST_NANOS_MAX)
+                    + (long) (bytes * NANOS_PER_SECOND / rate);
         }
     }
 }

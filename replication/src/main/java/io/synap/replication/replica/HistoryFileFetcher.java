@@ -19,7 +19,8 @@ public record HistoryFileFetcher(ReplicationStorage target, RandomGenerator rand
      *
      * @throws IOException if the transfer has ended early; complete files are kept
      */
-    public void fetch(ReplicationLink link, ReplicationSecret secret, Collection<HistoryFileId> fileIds) throws IOException {
+    public void fetch(ReplicationLink link, ReplicationSecret secret, Collection<HistoryFileId> fileIds)
+            throws IOException {
         Thread waitingThread = Thread.currentThread();
         link.onChange(() -> LockSupport.unpark(waitingThread));
         try (ReplicationChannel channel = new ReplicationChannel(link);
@@ -37,7 +38,8 @@ public record HistoryFileFetcher(ReplicationStorage target, RandomGenerator rand
         byte[] nonce = new byte[ReplicaHandshake.NONCE_BYTES];
         random.nextBytes(nonce);
         channel.send(new ReplicationMessage.HistoryFileHello(nonce, secret.proof("replica", challenge, nonce)));
-        secret.checkPrimary(await(channel, ReplicationMessage.HistoryFilesOffered.class).proof(), nonce, challenge);
+        secret.checkPrimary(
+                await(channel, ReplicationMessage.HistoryFilesOffered.class).proof(), nonce, challenge);
     }
 
     private <T extends ReplicationMessage> T await(ReplicationChannel channel, Class<T> type) throws IOException {

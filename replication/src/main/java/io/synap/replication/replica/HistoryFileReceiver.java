@@ -116,7 +116,8 @@ final class HistoryFileReceiver implements Closeable {
             case ReplicationMessage.HistoryFileBytes chunk when chunk.run().equals(requested.peek()) -> write(chunk);
             case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId)
             when file == null && fileId.equals(requested.peek()) -> unavailable.add(requested.remove());
-            case ReplicationMessage.HistoryFileResponse _ -> throw new IOException("it has sent a file that was not requested");
+            case ReplicationMessage.HistoryFileResponse _ ->
+                throw new IOException("it has sent a file that was not requested");
         }
         requestMore();
     }

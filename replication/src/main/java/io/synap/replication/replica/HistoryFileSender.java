@@ -68,7 +68,8 @@ final class HistoryFileSender implements Closeable {
             List<HistoryFileId> fileIds = snapshotFiles == null ? store.sinceNewestSnapshot() : snapshotFiles;
             fileIds.stream().filter(store::isStored).forEach(remainingToList::add);
         }
-        List<HistoryFileId> chunk = remainingToList.stream().limit(FILES_PER_MESSAGE).toList();
+        List<HistoryFileId> chunk =
+                remainingToList.stream().limit(FILES_PER_MESSAGE).toList();
         chunk.forEach(_ -> remainingToList.remove());
         if (remainingToList.isEmpty()) {
             requests.remove();

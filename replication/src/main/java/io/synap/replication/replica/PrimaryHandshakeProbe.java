@@ -23,7 +23,10 @@ public final class PrimaryHandshakeProbe {
             ReplicationLink link, ReplicationStorage storage, ReplicaOptions options, ReplicationClocks clocks)
             throws IOException {
         StorageManifest primary = fetchManifest(
-                link, new ReplicaHandshake(storage, options), options.replicaOf().replacesUnrelatedData(), clocks.nanos());
+                link,
+                new ReplicaHandshake(storage, options),
+                options.replicaOf().replacesUnrelatedData(),
+                clocks.nanos());
         return storage.manifest().manifest().descendsFrom(primary.history().id());
     }
 
@@ -65,7 +68,8 @@ public final class PrimaryHandshakeProbe {
                     }
                     case ReplicationMessage.Challenge challenge ->
                         channel.send(handshake.respond(challenge, replaces, true));
-                    case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> throw new IOException(reason);
+                    case ReplicationMessage.Refusal(boolean isPermanent, String reason) ->
+                        throw new IOException(reason);
                     case ReplicationMessage.Welcome accepted -> {
                         handshake.check(accepted);
                         return accepted.manifest();

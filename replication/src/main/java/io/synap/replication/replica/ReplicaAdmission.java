@@ -92,7 +92,8 @@ final class ReplicaAdmission {
                     ? new Accepted(null)
                     : new Refused(
                             true,
-                            "the replica has " + Plural.of(hello.sequences().total(), "operation") + " of its own, with nothing in common with the primary's data;"
+                            "the replica has " + Plural.of(hello.sequences().total(), "operation")
+                                    + " of its own, with nothing in common with the primary's data;"
                                     + " start it with an empty folder, or " + REPLACE_HINT);
         }
         if (common.equals(hello.sequences())) {
@@ -119,7 +120,8 @@ final class ReplicaAdmission {
                                 + " that one, or " + REPLACE_HINT);
     }
 
-    private static Decision decideForRolledBackPrimary(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) {
+    private static Decision decideForRolledBackPrimary(
+            ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) {
         return hello.replaces()
                 ? new Accepted(common)
                 : new Refused(

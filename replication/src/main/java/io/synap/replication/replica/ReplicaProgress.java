@@ -41,7 +41,9 @@ final class ReplicaProgress {
         }
 
         void acknowledgeUpTo(WalPosition position, long nowMillis) {
-            for (SentBatch next = inFlight.peek(); next != null && !next.end.isAfter(position); next = inFlight.peek()) {
+            for (SentBatch next = inFlight.peek();
+                    next != null && !next.end.isAfter(position);
+                    next = inFlight.peek()) {
                 lastAcknowledged = inFlight.remove();
             }
             if (inFlight.isEmpty()) {
@@ -65,7 +67,8 @@ final class ReplicaProgress {
             }
             long lagStartIfIdleMillis = unsentMillis == 0 ? caughtUpMillis : unsentMillis;
             long lagStartMillis = inFlight.isEmpty() ? lagStartIfIdleMillis : inFlight.getFirst().millis;
-            return new ReplicationLag(missingOperations, log.bytesAfter(lastAcknowledged.end), Math.max(0, nowMillis - lagStartMillis));
+            return new ReplicationLag(
+                    missingOperations, log.bytesAfter(lastAcknowledged.end), Math.max(0, nowMillis - lagStartMillis));
         }
     }
 

@@ -82,13 +82,16 @@ public final class ReplicaRegistry {
     public List<String> laggingReplicas(long position) {
         long now = clocks.stateMillis().getAsLong();
         return replicasByName.values().stream()
-                .filter(replica -> replica.isStreaming() && replica.isAlive(now) && replica.acknowledgedPosition(false) < position)
+                .filter(replica ->
+                        replica.isStreaming() && replica.isAlive(now) && replica.acknowledgedPosition(false) < position)
                 .map(replica -> replica.name)
                 .toList();
     }
 
     public int connectedCount() {
-        return (int) replicasByName.values().stream().filter(ReplicaProgress::isConnected).count();
+        return (int) replicasByName.values().stream()
+                .filter(ReplicaProgress::isConnected)
+                .count();
     }
 
     /** Adds an action that runs whenever a replica has acknowledged something. It must only wake another thread. */
@@ -167,7 +170,10 @@ public final class ReplicaRegistry {
                     replica.name);
         }
         if (replicasByName.size() > REPLICAS_MAX) {
-            replicasByName.values().stream().filter(each -> !each.isConnected()).findAny().ifPresent(this::evict);
+            replicasByName.values().stream()
+                    .filter(each -> !each.isConnected())
+                    .findAny()
+                    .ifPresent(this::evict);
         }
     }
 

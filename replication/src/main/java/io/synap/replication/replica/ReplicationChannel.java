@@ -159,7 +159,8 @@ final class ReplicationChannel implements Closeable {
                 put(newFrame(16, FILE_ID_BYTES + 8 + bytes.length), fileId)
                         .putLong(fileBytes)
                         .put(bytes);
-            case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId) -> put(newFrame(17, FILE_ID_BYTES), fileId);
+            case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId) ->
+                put(newFrame(17, FILE_ID_BYTES), fileId);
         };
     }
 
@@ -202,7 +203,8 @@ final class ReplicationChannel implements Closeable {
             case 13 -> new ReplicationMessage.ListHistoryFiles();
             case 14 -> new ReplicationMessage.FetchHistoryFile(readFileId(frame));
             case 15 -> new ReplicationMessage.HistoryFileList(readFileIds(frame), frame.get() != 0);
-            case 16 -> new ReplicationMessage.HistoryFileBytes(readFileId(frame), frame.getLong(), readRemaining(frame));
+            case 16 ->
+                new ReplicationMessage.HistoryFileBytes(readFileId(frame), frame.getLong(), readRemaining(frame));
             case 17 -> new ReplicationMessage.HistoryFileUnavailable(readFileId(frame));
             default -> throw new IllegalArgumentException("unknown type " + type);
         };

@@ -133,13 +133,22 @@ public final class ReplicationReceiver implements Closeable {
     public PrimaryStatus status() {
         PrimaryStatus lastStatus = status;
         long receivedMillis = lastReceivedMillis;
-        long silentMillis = receivedMillis < 0 ? -1 : Math.max(0, clocks.stateMillis().getAsLong() - receivedMillis);
-        return new PrimaryStatus(lastStatus.address(), lastStatus.stage(), lastStatus.problem(), lastStatus.copiedBytes(), lastStatus.copyBytes(), silentMillis);
+        long silentMillis =
+                receivedMillis < 0 ? -1 : Math.max(0, clocks.stateMillis().getAsLong() - receivedMillis);
+        return new PrimaryStatus(
+                lastStatus.address(),
+                lastStatus.stage(),
+                lastStatus.problem(),
+                lastStatus.copiedBytes(),
+                lastStatus.copyBytes(),
+                silentMillis);
     }
 
     private void updateStatus(PrimaryStatus.Stage stage, String problem) {
-        long received = (historyFileReceiver == null ? 0 : historyFileReceiver.receivedBytes()) + (fullSync == null ? 0 : fullSync.receivedBytes());
-        long expected = (historyFileReceiver == null ? 0 : historyFileReceiver.expectedBytes()) + (fullSync == null ? 0 : fullSync.expectedBytes());
+        long received = (historyFileReceiver == null ? 0 : historyFileReceiver.receivedBytes())
+                + (fullSync == null ? 0 : fullSync.receivedBytes());
+        long expected = (historyFileReceiver == null ? 0 : historyFileReceiver.expectedBytes())
+                + (fullSync == null ? 0 : fullSync.expectedBytes());
         status = new PrimaryStatus(primary, stage, problem, received, expected, -1);
     }
 
@@ -258,12 +267,15 @@ public final class ReplicationReceiver implements Closeable {
                 historyFileReceiver = new HistoryFileReceiver(storage, primaryChannel);
                 historyFileReceiver.startRound();
             }
-            case ReplicationMessage.HistoryFileResponse response when historyFileReceiver != null -> handleHistoryFileResponse(primaryChannel, historyFileReceiver, response);
+            case ReplicationMessage.HistoryFileResponse response
+            when historyFileReceiver != null ->
+                handleHistoryFileResponse(primaryChannel, historyFileReceiver, response);
             case ReplicationMessage.Welcome accepted when welcome == null -> handleWelcome(accepted);
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) ->
                 disconnect(reason, isPermanent ? REFUSAL_BACKOFF_NANOS : RETRY_NANOS);
             case ReplicationMessage.SnapshotBytes(byte[] bytes) -> handleSnapshotBytes(bytes);
-            case ReplicationMessage.LogBytes(byte[] bytes) when welcome != null && fullSync == null -> reassembler.add(bytes);
+            case ReplicationMessage.LogBytes(byte[] bytes)
+            when welcome != null && fullSync == null -> reassembler.add(bytes);
             case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) -> {
                 offsetMillis.ifPresent(callbacks::onClockOffset);
                 handleSentPosition(end, isCaughtUp);
@@ -277,7 +289,10 @@ public final class ReplicationReceiver implements Closeable {
      * Stores a history file response, and advances the full sync. Most files precede the snapshot, so that the primary
      * need not retain its log while they are copied.
      */
-    private void handleHistoryFileResponse(ReplicationChannel primaryChannel, HistoryFileReceiver receiver, ReplicationMessage.HistoryFileResponse response)
+    private void handleHistoryFileResponse(
+            ReplicationChannel primaryChannel,
+            HistoryFileReceiver receiver,
+            ReplicationMessage.HistoryFileResponse response)
             throws IOException {
         receiver.handleResponse(response);
         if (!receiver.isIdle()) {
@@ -362,7 +377,8 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
-    private void completeFullSync(FullSyncReceiver incoming, ReplicationMessage.Welcome announcement) throws IOException {
+    private void completeFullSync(FullSyncReceiver incoming, ReplicationMessage.Welcome announcement)
+            throws IOException {
         long discardedOperations = announcement.common().countUntil(storage.sequences());
         if (discardedOperations > 0) {
             LOG.warn(
@@ -386,8 +402,8 @@ public final class ReplicationReceiver implements Closeable {
     private boolean applyRecords() throws IOException {
         while (blocked || reassembler.next(record, storage.machine()::sequence)) {
             boolean wasBlocked = blocked;
-            blocked =
-                    !storage.log().hasCapacity(record.bytes()) || !storage.historyFiles().hasReplayCapacity();
+            blocked = !storage.log().hasCapacity(record.bytes())
+                    || !storage.historyFiles().hasReplayCapacity();
             if (blocked) {
                 awaitCapacity(wasBlocked);
                 return false;
@@ -408,7 +424,8 @@ public final class ReplicationReceiver implements Closeable {
         }
         // Reset the timeout, because nothing is read from the primary while the receiver is blocked.
         lastReceivedNanos = clocks.nanos().getAsLong();
-        if (storage.log().capacity() != LogCapacity.ENOUGH || !storage.historyFiles().hasDiskSpace()) {
+        if (storage.log().capacity() != LogCapacity.ENOUGH
+                || !storage.historyFiles().hasDiskSpace()) {
             updateStatus(PrimaryStatus.Stage.STREAMING, "no space is left on the disk of this replica");
         }
     }

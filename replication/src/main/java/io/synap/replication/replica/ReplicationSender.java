@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicationSender implements Closeable {
     /** A full sync whose snapshot is not chosen yet, so that it holds no log while the replica fetches history files. */
-    private record PendingFullSync(ReplicationMessage.Hello hello, ShardSequenceVector common, boolean needsFreshSnapshot) {}
+    private record PendingFullSync(
+            ReplicationMessage.Hello hello, ShardSequenceVector common, boolean needsFreshSnapshot) {}
 
     static final int VERSION = 1;
 
@@ -168,9 +169,7 @@ public final class ReplicationSender implements Closeable {
         } catch (WalTrimmedException e) {
             return rejectAsTooSlow();
         } catch (CorruptDataException e) {
-            LOG.error(
-                    "a file cannot be read for a replica, which receives a fresh snapshot instead: {}",
-                    e.describe());
+            LOG.error("a file cannot be read for a replica, which receives a fresh snapshot instead: {}", e.describe());
             replicas.requireFullSync(Objects.requireNonNull(replica).name);
             // Roll the segment, so that the log after that full sync starts after the damage.
             storage.log().requestSegmentRoll();
@@ -187,7 +186,8 @@ public final class ReplicationSender implements Closeable {
             case ReplicationMessage.Hello hello when !isAccepted() -> handshake(hello);
             case ReplicationMessage.HistoryFileHello hello when !isAccepted() -> handshake(hello);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) -> handleAck(applied, synced);
-            case ReplicationMessage.HistoryFileRequest request when historyFileSender != null -> historyFileSender.add(request);
+            case ReplicationMessage.HistoryFileRequest request
+            when historyFileSender != null -> historyFileSender.add(request);
             case ReplicationMessage.SnapshotRequest() when pendingFullSync != null -> chooseSnapshot(pendingFullSync);
             default -> throw new IOException("the replica has sent an unexpected message");
         }
@@ -226,7 +226,8 @@ public final class ReplicationSender implements Closeable {
 
     private void offerHistoryFiles(byte[] replicaNonce) {
         historyFileSender = new HistoryFileSender(storage.historyFiles());
-        channel.send(new ReplicationMessage.HistoryFilesOffered(options.secret().proof("primary", replicaNonce, nonce)));
+        channel.send(
+                new ReplicationMessage.HistoryFilesOffered(options.secret().proof("primary", replicaNonce, nonce)));
     }
 
     private void handshake(ReplicationMessage.Hello hello) throws IOException {
@@ -282,12 +283,13 @@ public final class ReplicationSender implements Closeable {
 
     private void chooseSnapshot(PendingFullSync sync) throws IOException {
         pendingFullSync = null;
-        snapshot = new SnapshotSender(storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), chosen -> {
-            if (historyFileSender != null) {
-                historyFileSender.pinSnapshotFiles();
-            }
-            sendWelcome(sync.hello(), chosen, sync.common());
-        });
+        snapshot =
+                new SnapshotSender(storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), chosen -> {
+                    if (historyFileSender != null) {
+                        historyFileSender.pinSnapshotFiles();
+                    }
+                    sendWelcome(sync.hello(), chosen, sync.common());
+                });
     }
 
     private @Nullable WalTailer tryOpenTailer(ShardSequenceVector sequences) {
@@ -303,7 +305,8 @@ public final class ReplicationSender implements Closeable {
         return isFinished;
     }
 
-    private void sendWelcome(ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
+    private void sendWelcome(
+            ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
         StorageManifest histories = new StorageManifest(
                 storage.manifest().manifest().histories(), chosen == null ? List.of() : List.of(chosen), 0);
         history = histories.history().id();
@@ -400,7 +403,8 @@ public final class ReplicationSender implements Closeable {
             }
             long sentBeforeFrame = operationsSent;
             byte[] frame = new byte
-                    [(int) Math.min(FRAME_BYTES, ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(end) - recordBytesSent)];
+                    [(int) Math.min(
+                            FRAME_BYTES, ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(end) - recordBytesSent)];
             int filled = fill(frame, logTailer);
             progress.recordRead(logTailer.position(), logTailer.operations(), inRecord ? logTailer.time() : 0);
             replicas.recordSentOperations(operationsSent - sentBeforeFrame);
@@ -409,7 +413,10 @@ public final class ReplicationSender implements Closeable {
                 recordSentBytes(filled);
             }
             if (!inRecord || recordBytesSent == 0) {
-                sendPosition(progress, inRecord ? logTailer.recordStart() : end, inRecord ? announcedLogPosition : endLogPosition);
+                sendPosition(
+                        progress,
+                        inRecord ? logTailer.recordStart() : end,
+                        inRecord ? announcedLogPosition : endLogPosition);
             }
             if (!inRecord) {
                 atEnd = true;

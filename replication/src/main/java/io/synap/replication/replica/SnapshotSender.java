@@ -119,7 +119,9 @@ final class SnapshotSender implements Closeable {
         int length = (int) openFile.read(sentBytes, buffer.address(), Math.min(CHUNK_BYTES, snapshotBytes - sentBytes));
         if (length <= 0) {
             throw new CorruptDataException(
-                    Objects.requireNonNull(openSnapshot).path(storage.directory()), sentBytes, "the snapshot ends before its size");
+                    Objects.requireNonNull(openSnapshot).path(storage.directory()),
+                    sentBytes,
+                    "the snapshot ends before its size");
         }
         sentBytes += length;
         return RawMemory.toArray(buffer.address(), length);

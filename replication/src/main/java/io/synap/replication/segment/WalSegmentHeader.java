@@ -73,7 +73,8 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
         if (RawMemory.getLong(address + 16) != number) {
             throw new CorruptDataException(path, 16, "the segment has the number " + RawMemory.getLong(address + 16));
         }
-        ReplicationHistoryId history = new ReplicationHistoryId(RawMemory.getLong(address + 24), RawMemory.getLong(address + 32));
+        ReplicationHistoryId history =
+                new ReplicationHistoryId(RawMemory.getLong(address + 24), RawMemory.getLong(address + 32));
         return new WalSegmentHeader(number, history, RawMemory.getInt(address + 12));
     }
 }

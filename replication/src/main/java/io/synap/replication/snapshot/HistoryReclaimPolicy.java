@@ -30,7 +30,12 @@ final class HistoryReclaimPolicy {
      * @param logBytes the size of the log that snapshots would delete; 0 if they would delete no segment
      * @param pauseNanos the time since the last snapshot attempt
      */
-    static boolean isDue(DiskHistoryFileStore historyFiles, List<SnapshotInfo> snapshots, long logBytes, long pauseNanos, long nowMillis) {
+    static boolean isDue(
+            DiskHistoryFileStore historyFiles,
+            List<SnapshotInfo> snapshots,
+            long logBytes,
+            long pauseNanos,
+            long nowMillis) {
         long snapshotBytes = snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes();
         // The log holds a second copy of the sealed events, and must not use up the disk space that history files need.
         boolean mustTrimLog = logBytes > Math.max(snapshotBytes, historyFiles.spareDiskBytes())

@@ -46,7 +46,8 @@ public final class ManifestFile {
 
     /** The text of the file, without its checksum. */
     public static String print(StorageManifest manifest) {
-        StringBuilder text = new StringBuilder(FORMAT_PREFIX).append(FORMAT_VERSION).append('\n');
+        StringBuilder text =
+                new StringBuilder(FORMAT_PREFIX).append(FORMAT_VERSION).append('\n');
         for (ReplicationHistory history : manifest.histories()) {
             text.append("history %s %d ".formatted(history.id(), history.startedMillis()));
             switch (history.origin()) {
@@ -58,7 +59,12 @@ public final class ManifestFile {
         }
         for (SnapshotInfo snapshot : manifest.snapshots()) {
             text.append("snapshot %d %s %d %d %s\n"
-                    .formatted(snapshot.number(), snapshot.history(), snapshot.takenMillis(), snapshot.bytes(), snapshot.sequences()));
+                    .formatted(
+                            snapshot.number(),
+                            snapshot.history(),
+                            snapshot.takenMillis(),
+                            snapshot.bytes(),
+                            snapshot.sequences()));
         }
         return text.append("segment-at-least ")
                 .append(manifest.segmentAtLeast())

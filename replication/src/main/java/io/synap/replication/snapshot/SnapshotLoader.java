@@ -34,7 +34,8 @@ public final class SnapshotLoader {
         }
     }
 
-    private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger nextShard) throws IOException {
+    private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger nextShard)
+            throws IOException {
         try (FileIoBuffer buffer = SnapshotReader.newBuffer()) {
             for (int i = nextShard.getAndIncrement(); i < HashSlots.SHARDS; i = nextShard.getAndIncrement()) {
                 int shard = i;

@@ -121,9 +121,13 @@ public final class SnapshotReader implements Closeable {
     /** Verifies the unwritten history files that the snapshot embeds, and adds them to a store. */
     public void readHistoryFiles(HistoryFileStore store) throws IOException {
         readHistoryFileBlocks((address, bytes) -> {
-            HistoryFileId fileId = new HistoryFileId(RawMemory.getLong(address), RawMemory.getLong(address + Long.BYTES));
+            HistoryFileId fileId =
+                    new HistoryFileId(RawMemory.getLong(address), RawMemory.getLong(address + Long.BYTES));
             int length = (int) bytes - SnapshotFormat.HISTORY_FILE_ID_BYTES;
-            store.add(fileId, length, target -> RawMemory.copy(address + SnapshotFormat.HISTORY_FILE_ID_BYTES, target, length));
+            store.add(
+                    fileId,
+                    length,
+                    target -> RawMemory.copy(address + SnapshotFormat.HISTORY_FILE_ID_BYTES, target, length));
         });
     }
 

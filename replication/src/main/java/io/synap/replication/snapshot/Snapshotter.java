@@ -285,12 +285,17 @@ public final class Snapshotter implements AutoCloseable {
         long retryNanos = RETRY_NANOS * Math.min(consecutiveFailures, RETRY_FACTOR_MAX);
         long freeDiskBytes = freeBytes();
         List<SnapshotInfo> snapshots = manifest.manifest().snapshots();
-        historyFiles.observeDisk(freeDiskBytes, snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes());
+        historyFiles.observeDisk(
+                freeDiskBytes, snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes());
         return logGrowthBytes >= options.logBytes()
                 || freesDiskSpace(logGrowthBytes, freeDiskBytes)
                 || (retryNanos == 0
                         && HistoryReclaimPolicy.isDue(
-                                historyFiles, snapshots, trimmableLogBytes(snapshots), nanos() - lastAttemptNanos, clock.millis()))
+                                historyFiles,
+                                snapshots,
+                                trimmableLogBytes(snapshots),
+                                nanos() - lastAttemptNanos,
+                                clock.millis()))
                 || (retryNanos > 0 && nanos() - lastAttemptNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedAtLastAttempt
@@ -307,7 +312,9 @@ public final class Snapshotter implements AutoCloseable {
             boolean changed = lastFailure == null || log.appended() != appendedAtLastAttempt;
             return changed && nanos() - lastAttemptNanos >= DISK_FULL_PAUSE_NANOS;
         }
-        return logGrowthBytes >= SMALL_LOG_BYTES && logGrowthBytes > freeDiskBytes / 2 && lastSnapshotBytes < freeDiskBytes;
+        return logGrowthBytes >= SMALL_LOG_BYTES
+                && logGrowthBytes > freeDiskBytes / 2
+                && lastSnapshotBytes < freeDiskBytes;
     }
 
     /** The size of the log that is retained for these snapshots; 0 if it is a single segment. */
@@ -321,7 +328,9 @@ public final class Snapshotter implements AutoCloseable {
      * state and the whole log.
      */
     private static ShardSequenceVector logStart(List<SnapshotInfo> snapshots) {
-        return snapshots.size() < 2 ? ShardSequenceVector.ZERO : snapshots.getLast().sequences();
+        return snapshots.size() < 2
+                ? ShardSequenceVector.ZERO
+                : snapshots.getLast().sequences();
     }
 
     private long freeBytes() {

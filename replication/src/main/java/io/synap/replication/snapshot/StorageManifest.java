@@ -135,7 +135,10 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
         long evictedCount = histories.size() < HISTORIES_MAX
                 ? 0
                 : logHistories.stream().takeWhile(id -> !knownIds.contains(id)).count();
-        return logHistories.stream().skip(evictedCount).filter(id -> !knownIds.contains(id)).findFirst();
+        return logHistories.stream()
+                .skip(evictedCount)
+                .filter(id -> !knownIds.contains(id))
+                .findFirst();
     }
 
     /** Whether this is a copy that no server has used yet. */

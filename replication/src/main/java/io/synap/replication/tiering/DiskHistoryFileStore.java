@@ -97,7 +97,8 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * @param clock paces the background scan in stepped mode
      */
     public static DiskHistoryFileStore open(
-            FileStore files, Path directory, HistoryFileStoreOptions options, boolean stepped, Clock clock) throws IOException {
+            FileStore files, Path directory, HistoryFileStoreOptions options, boolean stepped, Clock clock)
+            throws IOException {
         HistoryFolder folder = new HistoryFolder(files, directory);
         folder.sweep();
         DiskHistoryFileStore store = new DiskHistoryFileStore(folder, options, stepped, clock);
@@ -481,7 +482,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
             folder.writeRequired(table.required());
         } catch (IOException e) {
             LOG.warn(
-                    "{} is outdated, so doctor may not find a missing file: {}", RequiredHistoryFileList.NAME, e.getMessage());
+                    "{} is outdated, so doctor may not find a missing file: {}",
+                    RequiredHistoryFileList.NAME,
+                    e.getMessage());
         }
     }
 

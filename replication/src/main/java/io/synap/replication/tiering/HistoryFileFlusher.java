@@ -170,7 +170,8 @@ final class HistoryFileFlusher {
             }
             return true;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            IOException failure = folder.withFileName(state.id, e instanceof IOException ioFailure ? ioFailure : new IOException(e));
+            IOException failure =
+                    folder.withFileName(state.id, e instanceof IOException ioFailure ? ioFailure : new IOException(e));
             if (!wasFailing && !table.isClosed()) {
                 LOG.error(
                         "a history file cannot be written; its events stay in memory and in the log: {}",

@@ -58,7 +58,12 @@ final class HistoryFileLoader {
     private final Map<HistoryFileId, CompletableFuture<Boolean>> repairs = new ConcurrentHashMap<>();
     private volatile @Nullable Function<HistoryFileId, ? extends CompletionStage<?>> repairAction;
 
-    HistoryFileLoader(HistoryFolder folder, HistoryFileTable table, HistoryFileOperations files, BlockCache cache, boolean stepped) {
+    HistoryFileLoader(
+            HistoryFolder folder,
+            HistoryFileTable table,
+            HistoryFileOperations files,
+            BlockCache cache,
+            boolean stepped) {
         this.folder = folder;
         this.table = table;
         this.files = files;
@@ -96,7 +101,8 @@ final class HistoryFileLoader {
      * Runs the repair action, and completes with whether the file was fetched. Concurrent loads of a file share one
      * attempt.
      */
-    private CompletableFuture<Boolean> repair(HistoryFileId fileId, Function<HistoryFileId, ? extends CompletionStage<?>> action) {
+    private CompletableFuture<Boolean> repair(
+            HistoryFileId fileId, Function<HistoryFileId, ? extends CompletionStage<?>> action) {
         CompletableFuture<Boolean> attempt = new CompletableFuture<>();
         CompletableFuture<Boolean> running = repairs.putIfAbsent(fileId, attempt);
         if (running != null) {
@@ -127,7 +133,10 @@ final class HistoryFileLoader {
         private final List<HistoryFileState> pinnedFiles = new ArrayList<>();
         private final List<BlockCache.Block> pinnedBlocks = new ArrayList<>();
 
-        Load(List<HistoryFileRange> ranges, CompletableFuture<HistoryFileStore.Pin> result, Set<HistoryFileId> repaired) {
+        Load(
+                List<HistoryFileRange> ranges,
+                CompletableFuture<HistoryFileStore.Pin> result,
+                Set<HistoryFileId> repaired) {
             this.ranges = ranges;
             this.result = result;
             this.repaired = repaired;
@@ -153,7 +162,8 @@ final class HistoryFileLoader {
                                     ? new SynapException(ErrorCode.SHUTTING_DOWN)
                                     : new SynapException(
                                             ErrorCode.OVERLOADED,
-                                            QUEUED_LOADS_MAX + " reads of history are waiting for the disk; retry later"));
+                                            QUEUED_LOADS_MAX
+                                                    + " reads of history are waiting for the disk; retry later"));
                 }
             }
         }
@@ -164,7 +174,9 @@ final class HistoryFileLoader {
             for (HistoryFileRange range : ranges) {
                 if (range.length() > 0) {
                     int last = (range.position() + range.length() - 1) / BLOCK_BYTES;
-                    blocksByFile.computeIfAbsent(range.fileId(), this::pinFile).set(range.position() / BLOCK_BYTES, last + 1);
+                    blocksByFile
+                            .computeIfAbsent(range.fileId(), this::pinFile)
+                            .set(range.position() / BLOCK_BYTES, last + 1);
                 }
             }
             return neededBlocks.values().stream().mapToLong(BitSet::cardinality).sum() * BLOCK_BYTES;

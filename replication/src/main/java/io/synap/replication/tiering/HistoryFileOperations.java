@@ -2,8 +2,8 @@ package io.synap.replication.tiering;
 
 import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 
-import io.synap.protocol.text.Plural;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.protocol.tiering.HistoryFileRange;
 import io.synap.replication.corruption.CorruptDataException;
@@ -51,7 +51,9 @@ final class HistoryFileOperations {
             table.markStored(state, write(state, blocks), blocks.unreadableBlocks > 0);
             if (blocks.unreadableBlocks > 0) {
                 LOG.error(
-                        "{} lacks {} because of corruption in {}", folder.path(state.id), Plural.of(blocks.unreadableBlocks, "block"),
+                        "{} lacks {} because of corruption in {}",
+                        folder.path(state.id),
+                        Plural.of(blocks.unreadableBlocks, "block"),
                         folder.path(source.id));
                 onUnavailable.run();
             }

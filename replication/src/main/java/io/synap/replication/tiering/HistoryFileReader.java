@@ -80,8 +80,9 @@ final class HistoryFileReader implements Closeable {
         if (version > HistoryFileFormat.VERSION) {
             throw new NewerFormatException(path, version, HistoryFileFormat.VERSION);
         }
-        HistoryFileId storedId =
-                new HistoryFileId(RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET), RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET + 8));
+        HistoryFileId storedId = new HistoryFileId(
+                RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET),
+                RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET + 8));
         if (!storedId.equals(id)) {
             throw new CorruptDataException(path, 0, "this is the history file " + storedId + " under a wrong name");
         }
@@ -95,7 +96,8 @@ final class HistoryFileReader implements Closeable {
             long entry = header + HistoryFileFormat.entryOffset(block);
             int storedLength = RawMemory.getInt(entry);
             if (storedLength < 0 || storedLength > HistoryFileFormat.blockLength(length, block)) {
-                throw new CorruptDataException(path, HistoryFileFormat.entryOffset(block), "the block has an invalid length");
+                throw new CorruptDataException(
+                        path, HistoryFileFormat.entryOffset(block), "the block has an invalid length");
             }
             positions[block + 1] = positions[block] + storedLength;
             checksums[block] = RawMemory.getInt(entry + Integer.BYTES);

@@ -337,7 +337,8 @@ final class HistoryFileTable {
 
     /** See {@link RequiredHistoryFileList}. */
     synchronized List<HistoryFileId> required() {
-        return select(state -> (state.references > 0 || state.readByReplay) && !state.addedByReplay && !state.unwritten);
+        return select(
+                state -> (state.references > 0 || state.readByReplay) && !state.addedByReplay && !state.unwritten);
     }
 
     synchronized void snapshotListed(long ticket) {
@@ -388,7 +389,8 @@ final class HistoryFileTable {
     }
 
     synchronized List<HistoryFileId> sinceNewestSnapshot() {
-        return select(state -> state.isNeededFrom(newerSnapshotTicket) && (state.hasFile || state.unwritten || state.references > 0));
+        return select(state ->
+                state.isNeededFrom(newerSnapshotTicket) && (state.hasFile || state.unwritten || state.references > 0));
     }
 
     synchronized boolean test(HistoryFileId id, Predicate<HistoryFileState> condition) {

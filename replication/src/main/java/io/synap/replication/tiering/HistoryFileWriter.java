@@ -49,7 +49,9 @@ final class HistoryFileWriter implements AutoCloseable {
         for (int block = 0; block < blocks; block++) {
             long target = output.address() + buffered;
             long source = content.address(block);
-            int storedLength = source == BlockSource.UNREADABLE ? 0 : compressOrCopy(source, HistoryFileFormat.blockLength(length, block), target);
+            int storedLength = source == BlockSource.UNREADABLE
+                    ? 0
+                    : compressOrCopy(source, HistoryFileFormat.blockLength(length, block), target);
             long entry = headerAddress + HistoryFileFormat.entryOffset(block);
             RawMemory.putInt(entry, storedLength);
             RawMemory.putInt(entry + Integer.BYTES, output.checksum().of(target, storedLength));

@@ -42,7 +42,10 @@ public final class HistoryFolder {
 
     /** Returns the ids of the files in the folder. */
     public List<HistoryFileId> list() throws IOException {
-        return names().stream().map(HistoryFileId::parse).filter(Objects::nonNull).toList();
+        return names().stream()
+                .map(HistoryFileId::parse)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     /**

@@ -44,7 +44,8 @@ final class ResealReader {
         try (FileIoBuffer buffer = new FileIoBuffer(state.length)) {
             for (int block = 0; block < HistoryFileFormat.blockCount(state.length); block++) {
                 int position = block * HistoryFileFormat.BLOCK_BYTES;
-                HistoryFileRange range = new HistoryFileRange(state.id, position, HistoryFileFormat.blockLength(state.length, block));
+                HistoryFileRange range =
+                        new HistoryFileRange(state.id, position, HistoryFileFormat.blockLength(state.length, block));
                 if (!read(range, buffer.address() + position)) {
                     return false;
                 }
@@ -56,7 +57,8 @@ final class ResealReader {
     }
 
     private boolean read(HistoryFileRange range, long target) throws IOException {
-        CompletableFuture<HistoryFileStore.Pin> load = loader.load(List.of(range)).toCompletableFuture();
+        CompletableFuture<HistoryFileStore.Pin> load =
+                loader.load(List.of(range)).toCompletableFuture();
         try {
             for (int poll = 0; poll < POLLS_MAX && !stopped.getAsBoolean(); poll++) {
                 try {

@@ -40,7 +40,8 @@ final class DurableRepliesTest {
 
     @Test
     void appendReplyDoesNotAcknowledgeUnflushedEntries() {
-        assertThat(DurableRaftReplyInterceptor.limitToFlushed(confirms(9, 5), 9, 5)).isEqualTo(confirms(9, 5));
+        assertThat(DurableRaftReplyInterceptor.limitToFlushed(confirms(9, 5), 9, 5))
+                .isEqualTo(confirms(9, 5));
         AppendEntriesReplyProto reply = DurableRaftReplyInterceptor.limitToFlushed(confirms(9, 5), 7, 5);
         assertThat(reply.getResult()).isEqualTo(AppendResult.INCONSISTENCY);
         assertThat(reply.getNextIndex()).isEqualTo(8);
@@ -48,7 +49,8 @@ final class DurableRepliesTest {
 
     @Test
     void reportedCommitIndexIsCappedAtFlushedIndex() {
-        assertThat(DurableRaftReplyInterceptor.limitToFlushed(confirms(-1, 20), 7, 7)).isEqualTo(confirms(-1, 7));
+        assertThat(DurableRaftReplyInterceptor.limitToFlushed(confirms(-1, 20), 7, 7))
+                .isEqualTo(confirms(-1, 7));
     }
 
     private Path current() {

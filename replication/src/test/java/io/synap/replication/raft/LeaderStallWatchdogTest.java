@@ -44,8 +44,7 @@ final class LeaderStallWatchdogTest {
 
     @Test
     void leaderDoesNotStepDownWhileProgressingOrWaitingForFollowers() {
-        assertThat(first(second -> readiness.tick(true, second / 4, true)))
-                .isZero();
+        assertThat(first(second -> readiness.tick(true, second / 4, true))).isZero();
         assertThat(first(second -> readiness.tick(true, 7, false))).isZero();
     }
 }

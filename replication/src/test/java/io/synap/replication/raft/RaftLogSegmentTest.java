@@ -241,7 +241,8 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, false", "1, 2, true", "3, 4, true", "4, 4, false"})
-    void logContinuesFromEntryOnlyWithoutGapOrTermConflict(long term, long index, boolean continues) throws IOException {
+    void logContinuesFromEntryOnlyWithoutGapOrTermConflict(long term, long index, boolean continues)
+            throws IOException {
         writeTerms(1, 3, 5);
         Files.delete(file.resolveSibling("log_0-2"));
         assertThat(RaftLogSegment.continuesAfter(folder, new AppliedIndex(term, index, 0, 0, null)))

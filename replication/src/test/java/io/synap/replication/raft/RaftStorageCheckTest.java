@@ -40,7 +40,8 @@ final class RaftStorageCheckTest {
     static void leadTwice() throws IOException {
         List<ClusterMember> alone = InProcessRaftMember.threeOnFreePorts().subList(0, 1);
         lead(alone);
-        Files.write(RaftLogSegment.segmentsAfter(originalFolder(), -1).getLast(), TORN_ENTRY, StandardOpenOption.APPEND);
+        Files.write(
+                RaftLogSegment.segmentsAfter(originalFolder(), -1).getLast(), TORN_ENTRY, StandardOpenOption.APPEND);
         lead(alone);
     }
 

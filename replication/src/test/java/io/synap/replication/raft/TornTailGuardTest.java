@@ -98,7 +98,10 @@ final class TornTailGuardTest {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         for (Path current : runAndWrite(listed, 1)) {
             assertThat(RaftWatermark.read(current.resolve("..")).index()).isPositive();
-            Files.write(RaftLogSegment.segmentsAfter(current, -1).getLast(), new byte[] {100, 1}, StandardOpenOption.APPEND);
+            Files.write(
+                    RaftLogSegment.segmentsAfter(current, -1).getLast(),
+                    new byte[] {100, 1},
+                    StandardOpenOption.APPEND);
         }
 
         runAndWrite(listed, 2);

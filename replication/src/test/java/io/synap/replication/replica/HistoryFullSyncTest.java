@@ -324,7 +324,8 @@ class HistoryFullSyncTest {
 
     private void fetch(String secret, List<HistoryFileId> runs) {
         ReplicationLink link = pair.connect();
-        HistoryFileFetcher fetcher = new HistoryFileFetcher(pair.replica.persistence().replicationStorage(1), new Random(1), System::nanoTime);
+        HistoryFileFetcher fetcher = new HistoryFileFetcher(
+                pair.replica.persistence().replicationStorage(1), new Random(1), System::nanoTime);
         CompletableFuture<Void> done = CompletableFuture.runAsync(() -> {
             try {
                 fetcher.fetch(link, new ReplicationSecret(secret), runs);

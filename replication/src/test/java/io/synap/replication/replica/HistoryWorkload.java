@@ -106,9 +106,11 @@ final class HistoryWorkload {
             }
             assertThat(stored(each.persistence(), each.files))
                     .as("the history files of %s", each.name)
-                    .containsExactlyInAnyOrderElementsOf(first.engine().historyFiles().keySet());
+                    .containsExactlyInAnyOrderElementsOf(
+                            first.engine().historyFiles().keySet());
             for (HistoryFileId fileId : stored(each.persistence(), each.files)) {
-                assertThat(Arrays.equals(each.files.content(store.path(fileId)), first.files.content(store.path(fileId))))
+                assertThat(Arrays.equals(
+                                each.files.content(store.path(fileId)), first.files.content(store.path(fileId))))
                         .as("%s of %s", fileId, each.name)
                         .isTrue();
             }

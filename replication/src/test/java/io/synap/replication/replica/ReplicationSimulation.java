@@ -190,7 +190,9 @@ final class ReplicationSimulation implements AutoCloseable {
             default -> rot(server);
         }
         if (bug == PlantedBug.LOG_TRIMMED_TOO_EARLY && leader.isUp()) {
-            leader.persistence().log().trim(leader.persistence().replicationStorage(0).sequences());
+            leader.persistence()
+                    .log()
+                    .trim(leader.persistence().replicationStorage(0).sequences());
         }
         return happened;
     }

@@ -81,7 +81,9 @@ class FileRunStoreTest {
                     REWRITTEN,
                     RUN,
                     CONTENT.length,
-                    List.of(new HistoryFileRange(RUN, 200, 3 * BLOCK_BYTES), new HistoryFileRange(RUN, 3 * BLOCK_BYTES + 300, 5)));
+                    List.of(
+                            new HistoryFileRange(RUN, 200, 3 * BLOCK_BYTES),
+                            new HistoryFileRange(RUN, 3 * BLOCK_BYTES + 300, 5)));
             try (HistoryFileStore.Pin _ = pin(store, REWRITTEN, 0, 100)) {
                 var _ = store.step();
                 assertThat(store.isStored(REWRITTEN)).isTrue();
@@ -208,7 +210,8 @@ class FileRunStoreTest {
 
     private static DiskHistoryFileStore open(FileStore files, Path directory, long cacheBytes, boolean stepped)
             throws IOException {
-        return DiskHistoryFileStore.open(files, directory, new HistoryFileStoreOptions(cacheBytes, 0), stepped, Clock.systemUTC());
+        return DiskHistoryFileStore.open(
+                files, directory, new HistoryFileStoreOptions(cacheBytes, 0), stepped, Clock.systemUTC());
     }
 
     /** Every other block is compressible. */
@@ -233,7 +236,8 @@ class FileRunStoreTest {
         }
     }
 
-    private static HistoryFileStore.Pin pin(DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
+    private static HistoryFileStore.Pin pin(
+            DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
         return store.load(List.of(new HistoryFileRange(fileId, position, length)))
                 .toCompletableFuture()
                 .join();

@@ -112,7 +112,8 @@ class HistoryDamageTest {
             node.snapshot();
 
             assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
-            assertThat(node.historyFiles.load(List.of(new HistoryFileRange(fileId, 0, 1)))).isCompletedExceptionally();
+            assertThat(node.historyFiles.load(List.of(new HistoryFileRange(fileId, 0, 1))))
+                    .isCompletedExceptionally();
             node.trimTo(2 * RUN_EVENTS - 10);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
         }

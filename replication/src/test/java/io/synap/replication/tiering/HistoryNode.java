@@ -254,7 +254,8 @@ final class HistoryNode implements AutoCloseable {
         try {
             return cachedValue(room, offset);
         } catch (HistoryFileCacheMissException e) {
-            try (HistoryFileStore.Pin _ = historyFiles.load(e.ranges()).toCompletableFuture().join()) {
+            try (HistoryFileStore.Pin _ =
+                    historyFiles.load(e.ranges()).toCompletableFuture().join()) {
                 return cachedValue(room, offset);
             }
         }

@@ -22,8 +22,9 @@ final class ArgumentEncodingCheck {
      * only on Linux.
      */
     static Optional<String> findUndecodable(String... arguments) {
-        Optional<String> suspect =
-                Stream.of(arguments).filter(argument -> argument.contains(REPLACEMENT)).findFirst();
+        Optional<String> suspect = Stream.of(arguments)
+                .filter(argument -> argument.contains(REPLACEMENT))
+                .findFirst();
         return suspect.filter(_ -> !matchesRawCommandLine(arguments));
     }
 

@@ -74,7 +74,8 @@ final class BackupCommand implements Callable<Integer> {
         boolean isInUse = hasData && DataDirectoryChecks.isInUse(folder);
         // An unrelated server may listen on the port, so its folder is checked against the one that the user intends. A
         // default folder that is not in use shows no intent: it may be a leftover in the working directory.
-        boolean isFolderIntended = options.specifiesDataFolder() || isInUse || (hasData && !usesDefaultDataFolder(config));
+        boolean isFolderIntended =
+                options.specifiesDataFolder() || isInUse || (hasData && !usesDefaultDataFolder(config));
         if (explicitServer.isEmpty() && isFolderIntended && !isInUse) {
             return copy(folder);
         }
@@ -142,7 +143,8 @@ final class BackupCommand implements Callable<Integer> {
         return new TlsFiles(
                 config.tls().http() ? Optional.of(config.tls().certificate()) : pathFromEnvironment("SYNAP_CACERT"),
                 pathFromEnvironment("SYNAP_CERT")
-                        .flatMap(certificate -> pathFromEnvironment("SYNAP_CERT_KEY").map(key -> new TlsFiles.Identity(certificate, key))));
+                        .flatMap(certificate -> pathFromEnvironment("SYNAP_CERT_KEY")
+                                .map(key -> new TlsFiles.Identity(certificate, key))));
     }
 
     private static Optional<Path> pathFromEnvironment(String variable) {
@@ -197,16 +199,19 @@ final class BackupCommand implements Callable<Integer> {
      *
      * @param expectedDataFolder the data folder that the server must be using, if known
      */
-    private int moveServerBackup(Path backup, ServerAddress address, Optional<Path> expectedDataFolder) throws IOException {
+    private int moveServerBackup(Path backup, ServerAddress address, Optional<Path> expectedDataFolder)
+            throws IOException {
         if (!Files.isReadable(backup)) {
             throw new IOException("the server at " + address + " has made the backup in " + backup
                     + ", which cannot be read here; copy it on that machine");
         }
         try {
             Path serverDataFolder = backup.resolve("../..").normalize();
-            if (expectedDataFolder.isPresent() && !(Files.exists(expectedDataFolder.get()) && Files.isSameFile(serverDataFolder, expectedDataFolder.get()))) {
-                throw new IOException(
-                        "the server at " + address + " uses " + serverDataFolder + ", not " + expectedDataFolder.get() + SERVER_OPTION_HINT);
+            if (expectedDataFolder.isPresent()
+                    && !(Files.exists(expectedDataFolder.get())
+                            && Files.isSameFile(serverDataFolder, expectedDataFolder.get()))) {
+                throw new IOException("the server at " + address + " uses " + serverDataFolder + ", not "
+                        + expectedDataFolder.get() + SERVER_OPTION_HINT);
             }
             return copy(backup);
         } finally {

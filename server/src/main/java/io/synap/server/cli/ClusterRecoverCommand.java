@@ -1,9 +1,9 @@
 package io.synap.server.cli;
 
-import io.synap.protocol.text.Plural;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.text.Plural;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.raft.ClusterMember;
@@ -45,7 +45,10 @@ final class ClusterRecoverCommand implements Callable<Integer> {
     @Option(names = "--applied-only", description = APPLIED_ONLY_HELP)
     private boolean appliedOnly;
 
-    @Option(names = "--assume-down", paramLabel = "NAME", description = "Assume that this member is down, without contacting it.")
+    @Option(
+            names = "--assume-down",
+            paramLabel = "NAME",
+            description = "Assume that this member is down, without contacting it.")
     private List<String> assumedDown = new ArrayList<>();
 
     @Override
@@ -83,7 +86,8 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         System.out.println("last entry:     term " + tail.term() + ", index " + tail.index());
         System.out.println("may be missing: writes that were acknowledged after " + plan.newest());
         if (plan.missingEntries() > 0) {
-            System.out.println("warning: at least " + Plural.of(plan.missingEntries(), "committed entry is", "committed entries are") + " missing");
+            System.out.println("warning: at least "
+                    + Plural.of(plan.missingEntries(), "committed entry is", "committed entries are") + " missing");
         }
         tail.warnings().forEach(warning -> System.out.println("warning: " + warning));
         if (appliedOnly) {

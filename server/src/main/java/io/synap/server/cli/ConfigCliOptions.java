@@ -98,7 +98,8 @@ final class ConfigCliOptions {
         addOverride(allOverrides, "resp.port", respPort);
         ConfigSource source = ConfigSource.of(file, System.getenv(), allOverrides);
         LoadedConfig loaded = source.load();
-        ignoredSettingWarnings(source, loaded.config(), Path.of("")).forEach(text -> System.err.println("synap: warning: " + text));
+        ignoredSettingWarnings(source, loaded.config(), Path.of(""))
+                .forEach(text -> System.err.println("synap: warning: " + text));
         return loaded;
     }
 

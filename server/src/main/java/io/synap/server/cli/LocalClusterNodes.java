@@ -49,7 +49,8 @@ record LocalClusterNodes(Path data) {
         for (String line : Files.exists(addedFile()) ? Files.readAllLines(addedFile()) : List.<String>of()) {
             Matcher matcher = LINE.matcher(line);
             if (matcher.matches()) {
-                nodes.add(new Node(Integer.parseInt(matcher.group(1)), matcher.group(2), Integer.parseInt(matcher.group(3))));
+                nodes.add(new Node(
+                        Integer.parseInt(matcher.group(1)), matcher.group(2), Integer.parseInt(matcher.group(3))));
             } else if (!line.isBlank()) {
                 throw new ConfigException(
                         List.of(addedFile() + ": '" + line + "' is not NODE GROUP RAFT_PORT, such as n4 g2 15703"));

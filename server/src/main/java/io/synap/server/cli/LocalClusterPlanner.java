@@ -78,7 +78,8 @@ final class LocalClusterPlanner {
     private List<MemberSpec> reserveCluster(int httpPort, int respPort) throws IOException {
         List<Node> added = discoveryFiles.readAddedNodes();
         List<Integer> nodeNumbers = Stream.concat(
-                        IntStream.rangeClosed(1, initialMemberCount).boxed(), added.stream().map(Node::number))
+                        IntStream.rangeClosed(1, initialMemberCount).boxed(),
+                        added.stream().map(Node::number))
                 .toList();
         List<Integer> http = reserveClientPorts("--http-port", httpPort, nodeNumbers);
         List<Integer> resp = reserveClientPorts("--resp-port", respPort, nodeNumbers);
@@ -89,7 +90,8 @@ final class LocalClusterPlanner {
         SynapConfig config = loadConfig();
         if (!isFirstStart) {
             for (int port : raftPorts(config)) {
-                var _ = reserve(port, "it is a Raft port in " + configFile + ", so this cluster may be running already");
+                var _ = reserve(
+                        port, "it is a Raft port in " + configFile + ", so this cluster may be running already");
             }
         }
         for (Node node : added) {
@@ -97,7 +99,8 @@ final class LocalClusterPlanner {
                     node.raftPort(), "it is the Raft port of " + node.name() + ", which may be running already");
         }
         if (!added.isEmpty() && !config.grid().enabled()) {
-            throw new ConfigException(List.of("grid.enabled: the nodes in " + discoveryFiles.addedFile() + " need the grid"));
+            throw new ConfigException(
+                    List.of("grid.enabled: the nodes in " + discoveryFiles.addedFile() + " need the grid"));
         }
         List<Integer> gridPorts = reserveGridPorts(http);
         List<String> seeds = config.grid().enabled()
@@ -107,7 +110,9 @@ final class LocalClusterPlanner {
         List<MemberSpec> members = new ArrayList<>();
         for (int i = 0; i < nodeNumbers.size(); i++) {
             // The Raft ports of the initial members come from the configuration file, so 0 is a placeholder.
-            Node node = i < initialMemberCount ? new Node(i + 1, GridConfig.FIRST_GROUP, 0) : added.get(i - initialMemberCount);
+            Node node = i < initialMemberCount
+                    ? new Node(i + 1, GridConfig.FIRST_GROUP, 0)
+                    : added.get(i - initialMemberCount);
             members.add(memberSpec(config, node, seeds, new Ports(http.get(i), resp.get(i), gridPorts.get(i))));
         }
         return members;
@@ -172,7 +177,8 @@ final class LocalClusterPlanner {
                     "grid.group=" + node.group(),
                     "grid.raft_address=" + HOST + ":" + node.raftPort()));
         }
-        List<String> options = new ArrayList<>(List.of("--config=" + configFile, "--data=" + data.resolve(node.name())));
+        List<String> options =
+                new ArrayList<>(List.of("--config=" + configFile, "--data=" + data.resolve(node.name())));
         settings.forEach(setting -> options.add("--set=" + setting));
         options.addAll(List.of("--http-port=" + ports.http(), "--resp-port=" + ports.resp()));
         return new MemberSpec(
@@ -209,22 +215,25 @@ final class LocalClusterPlanner {
             nodes.add("'n" + (i + 1) + "@" + HOST + ":" + bindOrAnyFree(http.get(i) + RAFT_PORT_OFFSET) + "'");
         }
         Files.createDirectories(data);
-        Files.writeString(configFile, """
-            # The settings of all members of 'synap cluster local'.
-            cluster:
-              enabled: %b
-              nodes: %s
-            replication:
-              port: 0
-            """.formatted(initialMemberCount > 1, initialMemberCount > 1 ? nodes : List.of()));
+        Files.writeString(
+                configFile, """
+                    # The settings of all members of 'synap cluster local'.
+                    cluster:
+                      enabled: %b
+                      nodes: %s
+                    replication:
+                      port: 0
+                    """.formatted(initialMemberCount > 1, initialMemberCount > 1 ? nodes : List.of()));
     }
 
     /** Reserves one port per node: the port of n1 plus the node's number minus one. */
-    private List<Integer> reserveClientPorts(String option, int firstPort, List<Integer> nodeNumbers) throws IOException {
+    private List<Integer> reserveClientPorts(String option, int firstPort, List<Integer> nodeNumbers)
+            throws IOException {
         int count = Collections.max(nodeNumbers);
         int firstPortMax = PORT_MAX - count + 1;
         if (firstPort < 0 || firstPort > firstPortMax) {
-            throw new ConfigException(List.of(option + ": '" + firstPort + "' is not allowed; allowed: 0.." + firstPortMax));
+            throw new ConfigException(
+                    List.of(option + ": '" + firstPort + "' is not allowed; allowed: 0.." + firstPortMax));
         }
         String hint = option + " must name " + (count == 1 ? "a free port" : "the first of " + count + " ports")
                 + ", or 0 for any";
@@ -263,8 +272,7 @@ final class LocalClusterPlanner {
         try {
             return bind(port);
         } catch (BindException e) {
-            throw new IOException(
-                    "cannot listen on port " + port + " (" + e.getMessage() + "); " + hint, e);
+            throw new IOException("cannot listen on port " + port + " (" + e.getMessage() + "); " + hint, e);
         }
     }
 

@@ -138,7 +138,8 @@ final class LocalClusterSupervisor {
             shortRuns = System.nanoTime() - startNanos < SHORT_RUN_NANOS ? shortRuns + 1 : 0;
             if (!isReady() || shortRuns == SHORT_RUNS_MAX) {
                 String detail = isReady() ? ", and is in a crash loop" : " before the cluster was ready";
-                throw new IOException(exitMessage + detail + "; " + member.log() + " ends with:\n" + lastLine(member.log()));
+                throw new IOException(
+                        exitMessage + detail + "; " + member.log() + " ends with:\n" + lastLine(member.log()));
             }
             System.out.println(exitMessage + "; it restarts in " + restartDelay.toSeconds() + " s");
         } while (!stopping.await(restartDelay.toMillis(), TimeUnit.MILLISECONDS));

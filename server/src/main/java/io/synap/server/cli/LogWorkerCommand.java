@@ -72,8 +72,8 @@ final class LogWorkerCommand {
         String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
                 + (memoryBytes >> 20) + "MB";
         if (run.has(METRICS)) {
-            String address =
-                    serveMetrics(ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
+            String address = serveMetrics(
+                    ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
             ready.text("metrics", address);
             text += " metrics=" + address;
         }

@@ -21,7 +21,7 @@ final class SighupHandler {
                 if (server != null) {
                     server.reload();
                 }
-            // The previous configuration stays in effect.
+                // The previous configuration stays in effect.
             } catch (ConfigException e) {
                 LOG.error("the configuration was not reloaded: {}", e.getMessage());
             }

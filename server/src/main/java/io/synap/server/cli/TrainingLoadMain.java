@@ -47,8 +47,9 @@ public final class TrainingLoadMain {
     private static final String SET =
             "{\"command\":\"kv.set\",\"request_id\":\"2\",\"payload\":{\"key\":\"" + KEY + "\",\"value\":\"v\"}}";
     private static final String JSON_HEADERS = "User-Agent: synap\r\nAccept: */*\r\nContent-Type: application/json\r\n";
-    private static final String UPGRADE_HEADERS = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-            + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+    private static final String UPGRADE_HEADERS =
+            "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+                    + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
 
     private enum Protocol {
         HTTP,
@@ -84,9 +85,12 @@ public final class TrainingLoadMain {
                 }
                 for (int round = 0; round < Math.min(ROUNDS_PER_CONNECTION, rounds - completedRounds); round++) {
                     for (Connection connection : connections) {
-                        String request =
-                                connection.requests().get(round % connection.requests().size());
-                        send(connection, connection.protocol() == Protocol.PIPELINED_RESP ? pipeline(request, random) : request);
+                        String request = connection
+                                .requests()
+                                .get(round % connection.requests().size());
+                        send(
+                                connection,
+                                connection.protocol() == Protocol.PIPELINED_RESP ? pipeline(request, random) : request);
                     }
                     for (Connection connection : connections) {
                         readReply(connection);

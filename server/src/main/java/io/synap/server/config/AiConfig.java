@@ -65,13 +65,14 @@ public record AiConfig(
         providers.forEach((name, declared) -> resolved.add(declared.resolve(name, environment)));
         for (AiSettings.Type type : AiSettings.Type.values()) {
             String name = AiProvider.nameOf(type);
-            boolean isWanted = !environment.getOrDefault(type.apiKeyVariable(), "").isBlank()
-                    || defaultProviders.stream().anyMatch(choice -> choice.split(":", 2)[0].equals(name));
+            boolean isWanted =
+                    !environment.getOrDefault(type.apiKeyVariable(), "").isBlank()
+                            || defaultProviders.stream().anyMatch(choice -> choice.split(":", 2)[0].equals(name));
             if (isWanted
                     && type != AiSettings.Type.COMPATIBLE
                     && resolved.stream()
-                            .noneMatch(
-                                    provider -> provider.type() == type || provider.name().equals(name))) {
+                            .noneMatch(provider ->
+                                    provider.type() == type || provider.name().equals(name))) {
                 resolved.add(new AiProvider(Map.of("type", name)).resolve(name, environment));
             }
         }
@@ -81,8 +82,8 @@ public record AiConfig(
     List<SettingConflict> conflicts() {
         List<SettingConflict> conflicts = new ArrayList<>();
         providers.forEach((name, declared) -> declared.problem()
-                .ifPresent(
-                        problem -> conflicts.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
+                .ifPresent(problem ->
+                        conflicts.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
         Optional<String> defaultsProblem = conflicts.isEmpty() && !defaultProviders.isEmpty()
                 ? AiSettings.validateChoices(defaultProviders, resolveProviders(Map.of()))
                 : Optional.empty();

@@ -47,7 +47,8 @@ final class ConfigLoader {
                     reportUnknown(
                             origin,
                             name,
-                            SpellingSuggester.suggest(name, settingsByVariable.keySet()).stream().findFirst());
+                            SpellingSuggester.suggest(name, settingsByVariable.keySet()).stream()
+                                    .findFirst());
                 } else {
                     accept(origin, setting, setting.type().read(value), value);
                 }
@@ -79,7 +80,8 @@ final class ConfigLoader {
     }
 
     void reportUnknown(String origin, String name, Optional<String> nearest) {
-        String hint = nearest.map(suggestion -> "; did you mean '" + suggestion + "'?").orElse("");
+        String hint = nearest.map(suggestion -> "; did you mean '" + suggestion + "'?")
+                .orElse("");
         reportProblem(origin, "unknown setting '" + name + "'" + hint);
     }
 

@@ -30,7 +30,8 @@ public record ConfigSource(@Nullable Path file, Map<String, String> environment,
 
     static ConfigSource of(
             @Nullable Path explicitFile, Path workingFolder, Map<String, String> environment, List<String> sets) {
-        return new ConfigSource(explicitFile == null ? defaultFile(workingFolder, environment) : explicitFile, environment, sets);
+        return new ConfigSource(
+                explicitFile == null ? defaultFile(workingFolder, environment) : explicitFile, environment, sets);
     }
 
     private static @Nullable Path defaultFile(Path workingFolder, Map<String, String> environment) {

@@ -68,7 +68,8 @@ public final class ContainerMemory {
         if (availableBytes < BUDGET_BYTES_MIN) {
             throw new ConfigException(List.of("memory.max: auto leaves no room for data: there are "
                     + megabytes(totalBytes)
-                    + ", and the process takes up to " + megabytes(processBytes) + " itself (heap " + megabytes(heapBytes)
+                    + ", and the process takes up to " + megabytes(processBytes) + " itself (heap "
+                    + megabytes(heapBytes)
                     + ", socket buffers " + megabytes(socketBuffersBytes)
                     + "); give the container at least " + (isClusterMember ? 512 : 256)
                     + " MB, lower the heap (-Xmx), or set memory.max"));

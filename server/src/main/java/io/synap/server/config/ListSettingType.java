@@ -41,7 +41,9 @@ record ListSettingType(Pattern element, String form) implements SettingType {
     }
 
     private Optional<Object> validate(List<String> values) {
-        return values.stream().allMatch(item -> element.matcher(item).matches()) ? Optional.of(values) : Optional.empty();
+        return values.stream().allMatch(item -> element.matcher(item).matches())
+                ? Optional.of(values)
+                : Optional.empty();
     }
 
     @Override

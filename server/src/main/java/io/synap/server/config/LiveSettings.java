@@ -135,12 +135,16 @@ public final class LiveSettings {
             change(changes);
             return CompletableFuture.completedFuture(null);
         }
-        return replicator.commit(replicated).thenAccept(isCommitted -> change(isCommitted ? filterByReplicated(changes, false) : changes));
+        return replicator
+                .commit(replicated)
+                .thenAccept(isCommitted -> change(isCommitted ? filterByReplicated(changes, false) : changes));
     }
 
     private void validate(Map<String, String> changes) {
         var _ = withChanges(
-                withChanges(current, filterByReplicated(changes, false), ORIGIN_CONFIG_SET), withoutResets(filterByReplicated(changes, true)), ORIGIN_CONFIG_SET);
+                withChanges(current, filterByReplicated(changes, false), ORIGIN_CONFIG_SET),
+                withoutResets(filterByReplicated(changes, true)),
+                ORIGIN_CONFIG_SET);
     }
 
     private <T> Map<String, T> filterByReplicated(Map<String, T> changes, boolean replicated) {

@@ -21,7 +21,8 @@ record NamespaceConfigParser(Map<String, String> fields) {
     Namespace read(String prefix) {
         for (String name : fields.keySet()) {
             if (!FIELD_NAMES.contains(name)) {
-                throw new IllegalArgumentException("unknown field " + name + "; allowed: " + String.join(", ", FIELD_NAMES));
+                throw new IllegalArgumentException(
+                        "unknown field " + name + "; allowed: " + String.join(", ", FIELD_NAMES));
             }
         }
         if (prefix.matches(".*/\\d*")) {

@@ -26,10 +26,16 @@ public record PerformanceConfig(
                 about = "An operation that is this much slower than its baseline has the level warning.")
         int warningPercent,
 
-        @Setting(value = "25", range = "1..10000", about = "Slowdown from the baseline at which an operation has the level error.")
+        @Setting(
+                value = "25",
+                range = "1..10000",
+                about = "Slowdown from the baseline at which an operation has the level error.")
         int errorPercent,
 
-        @Setting(value = "50", range = "1..10000", about = "Slowdown from the baseline at which an operation has the level critical.")
+        @Setting(
+                value = "50",
+                range = "1..10000",
+                about = "Slowdown from the baseline at which an operation has the level critical.")
         int criticalPercent,
 
         @Setting(

@@ -92,7 +92,8 @@ public record RealtimeConfig(
     public void ensureComplete() {
         List<String> problems = new ArrayList<>();
         boolean usesHooks = connectHook
-                || readNamespaces().all().stream().anyMatch(namespace -> namespace.subscribeHook() || namespace.publishHook());
+                || readNamespaces().all().stream()
+                        .anyMatch(namespace -> namespace.subscribeHook() || namespace.publishHook());
         if (usesHooks && hookUrl.flatMap(AllowedHosts::parseUrl).isEmpty()) {
             problems.add("realtime.hook_url: hooks need the address of the backend");
         }
@@ -124,7 +125,9 @@ public record RealtimeConfig(
         } catch (SynapException e) {
             conflicts.add(conflict(String.valueOf(e.getMessage()), "realtime.grants"));
         }
-        if (!auth.enabled() && parsedNamespaces.stream().anyMatch(namespace -> namespace.subscribeHook() || namespace.guards(Permission.WRITE))) {
+        if (!auth.enabled()
+                && parsedNamespaces.stream()
+                        .anyMatch(namespace -> namespace.subscribeHook() || namespace.guards(Permission.WRITE))) {
             conflicts.add(conflict(
                     "false lets every client do everything, so a namespace can have no hook and no rule for publishers",
                     "auth.enabled",

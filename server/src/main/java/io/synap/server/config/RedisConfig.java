@@ -83,7 +83,8 @@ public final class RedisConfig {
                 return Optional.of(
                         "ERR Unknown option or number of arguments for CONFIG SET - '%s'".formatted(pairs.get(i)));
             }
-            String problem = seen.put(name, value) == null ? collectChange(parameter, value, changes) : "duplicate parameter";
+            String problem =
+                    seen.put(name, value) == null ? collectChange(parameter, value, changes) : "duplicate parameter";
             if (problem != null) {
                 return failureReply(name, problem);
             }

@@ -160,7 +160,8 @@ sealed interface RedisConfigParameter {
                 "memory.max",
                 config -> Long.toString(config.memoryLimitBytes()),
                 RedisConfigParameter::memoryText,
-                "argument must be 0, or a memory value of at least " + ByteSize.format(ContainerMemory.BUDGET_BYTES_MIN));
+                "argument must be 0, or a memory value of at least "
+                        + ByteSize.format(ContainerMemory.BUDGET_BYTES_MIN));
     }
 
     private static Live policy() {

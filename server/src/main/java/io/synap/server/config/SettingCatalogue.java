@@ -74,7 +74,8 @@ final class SettingCatalogue {
     Optional<String> nearestTo(String path) {
         List<String> paths = new ArrayList<>(sections.keySet());
         paths.addAll(settings.keySet());
-        Optional<String> nearest = SpellingSuggester.suggest(path, paths).stream().findFirst();
+        Optional<String> nearest =
+                SpellingSuggester.suggest(path, paths).stream().findFirst();
         return nearest.isPresent() ? nearest : sameNameElsewhere(path);
     }
 

@@ -39,8 +39,7 @@ record SettingConflict(List<String> paths, String message) {
             try {
                 var _ = new BoundedRegexCompiler().compile(regex);
             } catch (IllegalArgumentException e) {
-                conflicts.add(
-                        new SettingConflict(List.of("logs.redaction_patterns"), name + ": " + e.getMessage()));
+                conflicts.add(new SettingConflict(List.of("logs.redaction_patterns"), name + ": " + e.getMessage()));
             }
         });
         return conflicts;
@@ -94,7 +93,8 @@ record SettingConflict(List<String> paths, String message) {
         }
     }
 
-    private static void checkHostHasNoPort(List<SettingConflict> conflicts, String section, boolean enabled, String host) {
+    private static void checkHostHasNoPort(
+            List<SettingConflict> conflicts, String section, boolean enabled, String host) {
         if (enabled && host.matches("[^:]*:[0-9]+|.*://.*")) {
             conflicts.add(new SettingConflict(
                     List.of(section + ".host"),

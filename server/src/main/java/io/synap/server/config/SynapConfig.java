@@ -82,7 +82,9 @@ public record SynapConfig(
 
     static SynapConfig load(
             @Nullable Path file, Path workingFolder, Map<String, String> environment, List<String> overrides) {
-        return ConfigSource.of(file, workingFolder, environment, overrides).load().config();
+        return ConfigSource.of(file, workingFolder, environment, overrides)
+                .load()
+                .config();
     }
 
     /** Whether this node joins the grid. Only members of a cluster do. */

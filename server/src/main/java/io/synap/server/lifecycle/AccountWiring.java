@@ -116,7 +116,8 @@ final class AccountWiring {
             return HexFormat.of().formatHex(shared.proof("tokens", new byte[0], new byte[0]));
         }
         return persistence.enabled()
-                ? SecretFile.readOrCreate(persistence.dir().resolve(TOKEN_SECRET_FILE), JwtCodec.SECRET_CHARS_MIN, random)
+                ? SecretFile.readOrCreate(
+                        persistence.dir().resolve(TOKEN_SECRET_FILE), JwtCodec.SECRET_CHARS_MIN, random)
                 : SecretFile.random(random);
     }
 }

@@ -66,7 +66,9 @@ final class AdminOperations {
     /** Takes a snapshot. Fails if persistence is disabled. */
     CompletableFuture<SnapshotInfo> snapshotNow() {
         NodePersistence persistence = storage.persistence();
-        return persistence == null ? persistenceDisabled() : persistence.snapshots().snapshotNow();
+        return persistence == null
+                ? persistenceDisabled()
+                : persistence.snapshots().snapshotNow();
     }
 
     /** Like {@link #snapshotNow()}, and also notifies the requester of the result. */
@@ -168,7 +170,8 @@ final class AdminOperations {
 
     private Optional<SnapshotInfo> lastSnapshot() {
         return Optional.ofNullable(storage.persistence())
-                .flatMap(persistence -> persistence.manifest().manifest().snapshots().stream().findFirst());
+                .flatMap(persistence ->
+                        persistence.manifest().manifest().snapshots().stream().findFirst());
     }
 
     /** Returns the effective settings. */

@@ -174,7 +174,8 @@ public final class ClusterWiring {
             SynapConfig config, RaftGroupClient group, ShardGroupRpcServer rpc, ShardGroupWiring shardGroupWiring)
             throws IOException {
         if (config.hasGrid()) {
-            DiscoveryMaintenance.start(config, GridWiring.self(config), group, rpc.rpcClient(), shardGroupWiring.grid());
+            DiscoveryMaintenance.start(
+                    config, GridWiring.self(config), group, rpc.rpcClient(), shardGroupWiring.grid());
         }
     }
 
@@ -200,7 +201,8 @@ public final class ClusterWiring {
         return new LiveSettings(config)
                 .describeAll().stream()
                         .filter(setting -> LIMIT_SETTING_PREFIXES.stream().anyMatch(setting.name()::startsWith))
-                        .collect(Collectors.toMap(LiveSettings.SettingDescription::name, LiveSettings.SettingDescription::value));
+                        .collect(Collectors.toMap(
+                                LiveSettings.SettingDescription::name, LiveSettings.SettingDescription::value));
     }
 
     private static MemberCapabilities capabilities(DataNode node, Map<String, String> limits) {
@@ -222,7 +224,7 @@ public final class ClusterWiring {
                 ? List.of(config.grid().cluster(), config.grid().group())
                 : config.cluster().nodes();
         byte[] groupIdentity = String.join(",", group).getBytes(StandardCharsets.UTF_8);
-        return new SplittableRandom(
-                ByteBuffer.wrap(secret.proof("hash seed", groupIdentity, new byte[0])).getLong());
+        return new SplittableRandom(ByteBuffer.wrap(secret.proof("hash seed", groupIdentity, new byte[0]))
+                .getLong());
     }
 }

@@ -45,7 +45,8 @@ final class EventLoopFactory {
             LOG.warn(
                     "{} can exhaust {} MB of direct memory; lower server.event_loops, or raise"
                             + " -XX:MaxDirectMemorySize",
-                    Plural.of(direct.eventLoops(), "event loop"), direct.bytes() >> 20);
+                    Plural.of(direct.eventLoops(), "event loop"),
+                    direct.bytes() >> 20);
         }
     }
 

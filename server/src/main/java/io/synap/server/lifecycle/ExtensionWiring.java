@@ -88,7 +88,8 @@ public final class ExtensionWiring implements AutoCloseable {
             ExtensionConfigMapper.of(serverConfig, node.budget().messagingMaxBytes(), dataFolder)
                     .forEach(dependencies::add);
         }
-        host = new ExtensionHost(node, config, dependencies, () -> handlerDependencies().performance(), this::client);
+        host = new ExtensionHost(
+                node, config, dependencies, () -> handlerDependencies().performance(), this::client);
     }
 
     List<ExtensionMetrics> metrics() {

@@ -51,7 +51,11 @@ final class HookWiring {
         telemetry.add(metrics);
         return List.of(loop -> {
             HookClient hookClient = new HookClient(
-                    settings, callPermits, metrics, loop.node().clock(), loop.vertx().getOrCreateContext());
+                    settings,
+                    callPermits,
+                    metrics,
+                    loop.node().clock(),
+                    loop.vertx().getOrCreateContext());
             loop.commands().setAuthorizer(new HookNamespaceAuthorizer(loop.commands(), hookClient));
             return new SubscriptionTransport() {
                 @Override

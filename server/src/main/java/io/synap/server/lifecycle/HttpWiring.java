@@ -165,7 +165,8 @@ final class HttpWiring implements ServerAdmin {
                 new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()));
     }
 
-    HttpApiServer.Setup setup(HandlerDependencies handlerDependencies, ListenerTls tls, PeerTls peers, RequestTracer tracing)
+    HttpApiServer.Setup setup(
+            HandlerDependencies handlerDependencies, ListenerTls tls, PeerTls peers, RequestTracer tracing)
             throws IOException {
         HttpConfig http = config.http();
         return new HttpApiServer.Setup(
@@ -208,7 +209,9 @@ final class HttpWiring implements ServerAdmin {
     private long stallMillis() {
         int sseSeconds = config.sse().stallSeconds();
         int webSocketSeconds = config.websocket().stallSeconds();
-        return sseSeconds == 0 || webSocketSeconds == 0 ? 0 : TimeUnit.SECONDS.toMillis(Math.max(sseSeconds, webSocketSeconds));
+        return sseSeconds == 0 || webSocketSeconds == 0
+                ? 0
+                : TimeUnit.SECONDS.toMillis(Math.max(sseSeconds, webSocketSeconds));
     }
 
     private WebSocketSettings webSocketSettings(WebSocketConfig webSocketConfig) {
@@ -408,7 +411,8 @@ final class HttpWiring implements ServerAdmin {
         return operations
                 .reload()
                 .thenApply(changes -> changes.stream()
-                        .map(change -> orderedMap("name", change.name(), "value", change.value(), "applied", change.applied()))
+                        .map(change ->
+                                orderedMap("name", change.name(), "value", change.value(), "applied", change.applied()))
                         .toList());
     }
 

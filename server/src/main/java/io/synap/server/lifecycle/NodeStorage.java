@@ -125,7 +125,12 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         try {
             NodePersistence persistence = persistenceConfig.enabled()
                     ? NodePersistence.open(
-                            persistenceConfig.dir(), options(config, replicaOf), new DiskFileStore(), engine, clock, random)
+                            persistenceConfig.dir(),
+                            options(config, replicaOf),
+                            new DiskFileStore(),
+                            engine,
+                            clock,
+                            random)
                     : null;
             if (persistence != null && replicaOf.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
                 var _ = persistence.promote();
@@ -152,7 +157,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             persistence.log().holds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             if (replicatedLog != null) {
-                persistence.snapshots().setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
+                persistence
+                        .snapshots()
+                        .setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
             }
             ReplicaRegistry replicas =
                     new ReplicaRegistry(storage, new ReplicationClocks(System::nanoTime, node.time()::now));
@@ -237,7 +244,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             return random.nextLong();
         }
         return HashSeed.of(
-                new DiskFileStore(), dataFolder, config.cluster().enabled() ? ClusterWiring.sharedRandom(config) : random);
+                new DiskFileStore(),
+                dataFolder,
+                config.cluster().enabled() ? ClusterWiring.sharedRandom(config) : random);
     }
 
     private static DataNode createNode(

@@ -100,7 +100,8 @@ final class RespWiring implements RespAdminOperations {
     RespCommandServices commandServices(SynapConfig config, DataNode node, PubSubService pubSub) {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
-        scripts.setLimits(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
+        scripts.setLimits(
+                new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
         scripts.allowUndeclaredKeys(limits.undeclaredKeys());
         LeaderTracker leadership = node.leadership();
         if (leadership != null) {

@@ -55,7 +55,8 @@ record RoomWiring(RoomSubscriptionContext subscriptions, CompletionEventPublishe
         LeaderTracker leaderTracker = storage.node().leadership();
         if (leaderTracker != null) {
             RoomSubscriberRelay.connect(subscriberCounts, storage.node());
-            leaderTracker.links()
+            leaderTracker
+                    .links()
                     .asLeader()
                     .setHandler(
                             MemberLink.Kind.CREATE_ROOM,
@@ -80,7 +81,8 @@ record RoomWiring(RoomSubscriptionContext subscriptions, CompletionEventPublishe
     }
 
     /** Registers the metrics of rooms and topics. */
-    void registerMetrics(NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commandMetrics, int namesMax) {
+    void registerMetrics(
+            NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commandMetrics, int namesMax) {
         telemetry.add(new TopicMetrics(storage.node(), namesMax));
         telemetry.add(new StreamGauges(
                 storage.engine(),

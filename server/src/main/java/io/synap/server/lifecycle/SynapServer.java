@@ -258,14 +258,16 @@ public final class SynapServer {
         AccountAuthenticator authenticator = AccountWiring.open(config, storage.node(), auditLog, clock);
         accounts = authenticator;
         AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
-        AdminOperations operations = new AdminOperations(storage, expiry, rooms.completions(), stopRequested::countDown, liveSettings);
+        AdminOperations operations =
+                new AdminOperations(storage, expiry, rooms.completions(), stopRequested::countDown, liveSettings);
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
-        ReplicationService replicationService =
-                ReplicationWiring.create(config, liveSettings, storage, authenticator, tls.peers(), this::clientPorts, this::restart);
+        ReplicationService replicationService = ReplicationWiring.create(
+                config, liveSettings, storage, authenticator, tls.peers(), this::clientPorts, this::restart);
         replication = replicationService;
         telemetry.add(new ReplicationMetrics(replicationService));
-        RespCommandServices respServices = new RespWiring(liveSettings, operations, commandMetrics, authenticator, replicationService)
+        RespCommandServices respServices = new RespWiring(
+                        liveSettings, operations, commandMetrics, authenticator, replicationService)
                 .commandServices(config, storage.node(), pubSub);
         // Created even if the RESP port is disabled, because other transports use its handlers.
         RespServer respServer = new RespServer(
@@ -282,13 +284,27 @@ public final class SynapServer {
         resp = respServer;
         if (config.resp().enabled()) {
             respPort = TransportLifecycle.await(
-                    respServer.start(), "resp", config.resp().host(), config.resp().port());
+                    respServer.start(),
+                    "resp",
+                    config.resp().host(),
+                    config.resp().port());
         }
         RaftGroupClient group = grid.group();
         HttpWiring wiring = new HttpWiring(
-                config, storage, operations, telemetry, commandMetrics, changeFeed, pubSub, respServer, replicationService, group, grid);
+                config,
+                storage,
+                operations,
+                telemetry,
+                commandMetrics,
+                changeFeed,
+                pubSub,
+                respServer,
+                replicationService,
+                group,
+                grid);
         wiring.watchReadiness(vertx);
-        handlerDependencies = wiring.services(control, authenticator, rooms.subscriptions(), rooms.completions(), extensions.host(), monitor);
+        handlerDependencies = wiring.services(
+                control, authenticator, rooms.subscriptions(), rooms.completions(), extensions.host(), monitor);
         extensions.open(handlerDependencies, auditLog, vertx, group != null);
         if (config.http().enabled()) {
             openHttp(wiring, handlerDependencies);
@@ -300,7 +316,15 @@ public final class SynapServer {
             var shardGroupWiring = new ShardGroupWiring(
                     config, authenticator, pubSub, auditLog, rooms.completions(), settings, libraries, grid());
             membership = strategy.joinStrategy()
-                    .join(config, group, storage, replicationService, telemetry, this::clientPorts, this::restart, shardGroupWiring);
+                    .join(
+                            config,
+                            group,
+                            storage,
+                            replicationService,
+                            telemetry,
+                            this::clientPorts,
+                            this::restart,
+                            shardGroupWiring);
         }
         tls.watch();
     }
@@ -320,7 +344,8 @@ public final class SynapServer {
         telemetry.add(respMetrics);
         NodeMetricsWiring.register(telemetry, storage, expiry, changeFeed, commandMetrics, vertx);
         KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
-        rooms.registerMetrics(storage, telemetry, commandMetrics, config.metrics().namesMax());
+        rooms.registerMetrics(
+                storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ExtensionMetricSource(extensions.metrics()));
         grid.addMetrics(telemetry);
         telemetry.add(tls);

@@ -37,7 +37,8 @@ final class TracingWiring implements MetricSource {
         if (pipeline != null) {
             families.counter(
                     "trace_spans_total",
-                    "Spans by whether the collector has accepted them. Spans dropped from a full export" + " queue are not counted.",
+                    "Spans by whether the collector has accepted them. Spans dropped from a full export"
+                            + " queue are not counted.",
                     points -> {
                         points.add(pipeline.sent(), "status", "success");
                         points.add(pipeline.failed(), "status", "error");

@@ -34,7 +34,10 @@ final class FastServerLauncherTest {
         ConfigCliOptions parsed = new ConfigCliOptions();
         new CommandLine(parsed).registerConverter(Path.class, FilePaths::of).parseArgs(words.toArray(String[]::new));
         assertThat(words).contains("--config", "--set");
-        assertThat(ConfigCliOptions.tryParse(words)).get().usingRecursiveComparison().isEqualTo(parsed);
+        assertThat(ConfigCliOptions.tryParse(words))
+                .get()
+                .usingRecursiveComparison()
+                .isEqualTo(parsed);
     }
 
     @ParameterizedTest

@@ -52,7 +52,11 @@ final class ClientCancelTest {
     /** A reply waits for the disk, so a cancel often finds its call executed but not answered. */
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = TestServer.start("persistence.dir=" + folder, "persistence.fsync=always", "persistence.segment_bytes=4mb", "metrics.host=false");
+        server = TestServer.start(
+                "persistence.dir=" + folder,
+                "persistence.fsync=always",
+                "persistence.segment_bytes=4mb",
+                "metrics.host=false");
     }
 
     @AfterAll

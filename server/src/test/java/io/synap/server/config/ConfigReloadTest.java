@@ -78,7 +78,8 @@ class ConfigReloadTest {
         LiveSettings liveSettings = start();
         liveSettings.change(Map.of("logging.level", "trace"));
         assertThat(source(liveSettings, "logging.level")).isEqualTo("CONFIG SET");
-        assertThat(liveSettings.reload()).containsExactly(new LiveSettings.ReloadedSetting("logging.level", "warn", true));
+        assertThat(liveSettings.reload())
+                .containsExactly(new LiveSettings.ReloadedSetting("logging.level", "warn", true));
     }
 
     @Test

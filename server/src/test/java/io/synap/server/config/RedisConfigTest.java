@@ -19,7 +19,8 @@ class RedisConfigTest {
     void configGetWildcardReturnsDefaultValues() {
         assertThat(List.copyOf(names.get("*").entrySet()))
                 .startsWith(
-                        Map.entry("maxmemory", Long.toString(liveSettings.config().memoryLimitBytes())),
+                        Map.entry(
+                                "maxmemory", Long.toString(liveSettings.config().memoryLimitBytes())),
                         Map.entry("maxmemory-policy", "noeviction"),
                         Map.entry("appendonly", "yes"),
                         Map.entry("appendfsync", "everysec"),

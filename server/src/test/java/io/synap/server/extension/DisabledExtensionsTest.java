@@ -24,7 +24,8 @@ final class DisabledExtensionsTest {
 
     @Test
     @Tag("ci")
-    void serverLoadsOnlyDeclarationClassesOfDisabledExtensions(@TempDir Path folder) throws IOException, InterruptedException {
+    void serverLoadsOnlyDeclarationClassesOfDisabledExtensions(@TempDir Path folder)
+            throws IOException, InterruptedException {
         Path log = folder.resolve("classes.log");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

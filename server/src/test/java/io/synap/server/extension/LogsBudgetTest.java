@@ -43,8 +43,10 @@ public class LogsBudgetTest {
 
     private static String word(Random random, int length) {
         char[] letters = new char[length];
-for (int i = 0; i < length; i++) { letters[i] = (char) random.nextInt('g', 'z'); }
-return new String(letters);
+        for (int i = 0; i < length; i++) {
+            letters[i] = (char) random.nextInt('g', 'z');
+        }
+        return new String(letters);
     }
 
     private static Answer upload(LogServerFixture server, String project, String text) {

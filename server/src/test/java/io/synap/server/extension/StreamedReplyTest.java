@@ -93,8 +93,8 @@ class StreamedReplyTest {
     }
 
     /** The second chunk is written only after the client has received the first. */
-    private static void assertChunksAreFlushedAndFailureAbortsResponse(LogServerFixture at, TestHttpClient client, String root)
-            throws IOException {
+    private static void assertChunksAreFlushedAndFailureAbortsResponse(
+            LogServerFixture at, TestHttpClient client, String root) throws IOException {
         for (boolean fails : List.of(true, false)) {
             Semaphore read = new Semaphore(0);
             writes(at, out -> {
@@ -120,8 +120,8 @@ class StreamedReplyTest {
     }
 
     /** With HTTP/2, both responses share a connection. */
-    private static void assertFailureDoesNotAffectAnotherResponse(LogServerFixture at, TestHttpClient client, String root)
-            throws IOException {
+    private static void assertFailureDoesNotAffectAnotherResponse(
+            LogServerFixture at, TestHttpClient client, String root) throws IOException {
         Semaphore failed = new Semaphore(0);
         writes(at, out -> {
             out.flush();
@@ -145,8 +145,8 @@ class StreamedReplyTest {
         assertThat(writer.failure.join()).contains("disconnected");
     }
 
-    private static void assertUnchunkedResponseClosesCleanlyOnlyIfComplete(LogServerFixture at, LogServerFixture through)
-            throws IOException {
+    private static void assertUnchunkedResponseClosesCleanlyOnlyIfComplete(
+            LogServerFixture at, LogServerFixture through) throws IOException {
         writes(at, out -> out.write(MEGABYTE));
         try (Socket socket = send(through, "1.0", "")) {
             String answer = new String(socket.getInputStream().readAllBytes(), US_ASCII);

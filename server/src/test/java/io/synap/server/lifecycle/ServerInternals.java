@@ -108,18 +108,19 @@ public final class ServerInternals {
                 clock,
                 rules,
                 tracing,
-                ClusterStrategy.joining((config, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
-                    ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
-                    DataNode node = storage.node();
-                    // As a member does, see Membership.
-                    log.onStepDown(reason -> Thread.ofVirtual().start(() -> {
-                        node.become(ReplicationRole.LOADING);
-                        restart.run();
-                    }));
-                    DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
-                    node.featureLevel().confirm(FeatureLevel.MAX);
-                    node.become(ReplicationRole.PRIMARY);
-                    return majority;
-                }));
+                ClusterStrategy.joining(
+                        (config, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
+                            ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
+                            DataNode node = storage.node();
+                            // As a member does, see Membership.
+                            log.onStepDown(reason -> Thread.ofVirtual().start(() -> {
+                                node.become(ReplicationRole.LOADING);
+                                restart.run();
+                            }));
+                            DelayedQuorum majority = DelayedQuorum.lead(log, entriesMax.getAsInt(), agreed);
+                            node.featureLevel().confirm(FeatureLevel.MAX);
+                            node.become(ReplicationRole.PRIMARY);
+                            return majority;
+                        }));
     }
 }

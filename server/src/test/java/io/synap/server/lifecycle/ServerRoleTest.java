@@ -154,7 +154,8 @@ final class ServerRoleTest {
         Arrays.fill(request, "1");
         request[0] = spec.redisName();
         try (RespClient client = new RespClient(server.respPort())) {
-            return String.valueOf(client.call(spec.acceptsArgumentCount(request.length) ? request : new String[] {request[0]}));
+            return String.valueOf(
+                    client.call(spec.acceptsArgumentCount(request.length) ? request : new String[] {request[0]}));
         }
     }
 

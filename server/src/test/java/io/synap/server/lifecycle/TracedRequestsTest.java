@@ -60,7 +60,8 @@ class TracedRequestsTest {
                                 "http.port=0",
                                 "resp.port=0",
                                 "persistence.dir=" + folder,
-                                "persistence.fsync=always", "persistence.segment_bytes=4mb"))),
+                                "persistence.fsync=always",
+                                "persistence.segment_bytes=4mb"))),
                 Clock.systemUTC(),
                 List.of(),
                 new TracingWiring(new RequestTracer(tracers.get("test"), 1), null)));

@@ -1,21 +1,21 @@
 package io.synap.server.process;
 
-import java.nio.file.StandardOpenOption;
-import java.nio.charset.StandardCharsets;
-import java.nio.channels.FileChannel;
-import java.util.UUID;
-import java.io.BufferedOutputStream;
 import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestPorts;
+import java.io.BufferedOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -38,8 +38,11 @@ public final class ClassDataArchive {
     /** The test JVMs share the archive. The first one builds it, unless it exists for the same classes. */
     private static ClassDataArchive create() {
         Path folder = Path.of("target", "class-data").toAbsolutePath();
-        List<Path> entries = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1)).map(Path::of).toList();
-        try (FileChannel lock = FileChannel.open(folder.resolveSibling("class-data.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        List<Path> entries = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .map(Path::of)
+                .toList();
+        try (FileChannel lock = FileChannel.open(
+                        folder.resolveSibling("class-data.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 var _ = lock.lock()) {
             Path marker = folder.resolve(fingerprint(entries) + ".complete");
             boolean isCurrent = Files.exists(marker);
@@ -88,7 +91,9 @@ public final class ClassDataArchive {
 
     private static Path jar(Path classes, Path folder, int number) throws IOException {
         Path jar = folder.resolve(number + ".jar");
-if (Files.exists(jar)) { return jar; }
+        if (Files.exists(jar)) {
+            return jar;
+        }
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(jar));
                 ZipOutputStream entries = new ZipOutputStream(out);
                 Stream<Path> files = Files.walk(classes)) {

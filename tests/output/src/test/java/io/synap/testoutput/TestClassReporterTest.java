@@ -39,10 +39,15 @@ final class TestClassReporterTest {
     private static String run(Path folder, Class<?>... samples) {
         ByteArrayOutputStream console = new ByteArrayOutputStream();
         TestClassReporter reporter = new TestClassReporter(folder, new PrintStream(console, true, UTF_8));
-        LauncherConfig isolated = LauncherConfig.builder().enableLauncherSessionListenerAutoRegistration(false).build();
+        LauncherConfig isolated = LauncherConfig.builder()
+                .enableLauncherSessionListenerAutoRegistration(false)
+                .build();
         for (Class<?> sample : samples) {
-            var request = LauncherDiscoveryRequestBuilder.request().selectors(selectClass(sample)).build();
-            ScopedValue.where(LOG, reporter.log()).run(() -> LauncherFactory.create(isolated).execute(request, reporter));
+            var request = LauncherDiscoveryRequestBuilder.request()
+                    .selectors(selectClass(sample))
+                    .build();
+            ScopedValue.where(LOG, reporter.log())
+                    .run(() -> LauncherFactory.create(isolated).execute(request, reporter));
         }
         return console.toString(UTF_8);
     }

@@ -56,7 +56,8 @@ public final class AlertRuleDescriptors {
                     + " disk, error_rate, regression or custom.NAME.");
     public static final Field MIN_COUNT =
             integer("min_count", "For requests: a group with fewer requests in the window does not fire.");
-    public static final Field DELAY_MS = integer("delay_ms", "For query: how long the evaluation waits for late lines.");
+    public static final Field DELAY_MS =
+            integer("delay_ms", "For query: how long the evaluation waits for late lines.");
     public static final Field INTERVAL_MS =
             integer("interval_ms", "The time between two evaluations.").range(1000, 3_600_000);
     public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.")
@@ -187,7 +188,10 @@ public final class AlertRuleDescriptors {
             .returns(
                     ALERTS,
                     GROUPS_OMITTED,
-                    field("notification", anyOf(NOTIFICATION_TYPE, NULL), "The notification that the channels would receive."),
+                    field(
+                            "notification",
+                            anyOf(NOTIFICATION_TYPE, NULL),
+                            "The notification that the channels would receive."),
                     CHANNELS,
                     flag(
                             "partial",

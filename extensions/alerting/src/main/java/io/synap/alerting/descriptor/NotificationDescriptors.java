@@ -58,13 +58,15 @@ public final class NotificationDescriptors {
             "reason",
             "One of max_deliveries, rejected (by the settings or the receiver) and max_length (the queue was full).");
     private static final Field DIED_MS = integer("died_ms", "When it became a dead letter.");
-    public static final Field SECRET =
-            string("secret", "For webhook: whsec_ and a key in Base64. A secret that the server generates is shown only once.");
+    public static final Field SECRET = string(
+            "secret",
+            "For webhook: whsec_ and a key in Base64. A secret that the server generates is shown only once.");
     private static final Field NOTIFICATION_ID =
             string("id", "In the path the id of the channel; in the response that of the notification.");
     public static final Field MESSAGE_IDS = array("message_ids", STRING, "Only these dead letters.");
-    public static final Field DURATION_MS =
-            integer("duration_ms", "The duration of the silence, as an alternative to ends_ms.").range(1, Duration.ofDays(366));
+    public static final Field DURATION_MS = integer(
+                    "duration_ms", "The duration of the silence, as an alternative to ends_ms.")
+            .range(1, Duration.ofDays(366));
 
     private static final FieldSchema ALERT_CHANNEL_TYPE = type(
             "AlertChannel",

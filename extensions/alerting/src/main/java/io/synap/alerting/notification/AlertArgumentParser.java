@@ -28,14 +28,12 @@ public final class AlertArgumentParser {
             return new TreeMap<>(defaults);
         }
         JsonNode json = request.json(field);
-        if (!json.isObject()
-                || json.size() > LABELS_MAX
-                || !json.valueStream().allMatch(JsonNode::isTextual)) {
+        if (!json.isObject() || json.size() > LABELS_MAX || !json.valueStream().allMatch(JsonNode::isTextual)) {
             throw ExtensionRequest.invalid(field + " must be an object with at most " + LABELS_MAX + " strings");
         }
         SortedMap<String, String> labels = new TreeMap<>();
-        json.forEachEntry((label, value) ->
-                labels.put(checkLabelName(field.name(), label), ExtensionRequest.checkLine(field.name(), value.asText())));
+        json.forEachEntry((label, value) -> labels.put(
+                checkLabelName(field.name(), label), ExtensionRequest.checkLine(field.name(), value.asText())));
         return labels;
     }
 
@@ -64,7 +62,8 @@ public final class AlertArgumentParser {
         if (metadata.find(kind, metadata.project(project).id(), id).isPresent()) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the project has a " + kind.name() + " '" + id + "' already");
         }
-        if (metadata.list(kind, project).size() >= perProjectMax || metadata.list(kind).size() >= perServerMax) {
+        if (metadata.list(kind, project).size() >= perProjectMax
+                || metadata.list(kind).size() >= perServerMax) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "a project has at most " + perProjectMax + " " + kind.name() + "s, and a server " + perServerMax);

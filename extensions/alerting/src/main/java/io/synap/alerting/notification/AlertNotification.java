@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
-import io.synap.protocol.text.Plural;
 import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.text.Plural;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -51,10 +51,12 @@ public record AlertNotification(String id, String type, String timestamp, Data d
             text.append(alert.example().isEmpty() ? "" : "    Example: " + alert.example() + "\n");
         }
         if (data.alertsOmitted() > 0) {
-            text.append("\n" + Plural.of(data.alertsOmitted(), "further alert is", "further alerts are") + " in the history.\n");
+            text.append("\n" + Plural.of(data.alertsOmitted(), "further alert is", "further alerts are")
+                    + " in the history.\n");
         }
         if (data.groupsOmitted() > 0) {
-            text.append("\n" + Plural.of(data.groupsOmitted(), "further group is", "further groups are") + " above the limit of the rule.\n");
+            text.append("\n" + Plural.of(data.groupsOmitted(), "further group is", "further groups are")
+                    + " above the limit of the rule.\n");
         }
         return text.append("\nNotification: " + id + "\n").toString();
     }

@@ -59,7 +59,11 @@ final class AlertSilenceCommands {
         }
         long startMillis = request.integer(STARTS_MS, now, 0, now + DURATION_MILLIS_MAX);
         long effectiveStartMillis = Math.max(startMillis, now);
-        long endMillis = request.integer(ENDS_MS, effectiveStartMillis + request.integer(DURATION_MS, 0), effectiveStartMillis + 1, effectiveStartMillis + DURATION_MILLIS_MAX);
+        long endMillis = request.integer(
+                ENDS_MS,
+                effectiveStartMillis + request.integer(DURATION_MS, 0),
+                effectiveStartMillis + 1,
+                effectiveStartMillis + DURATION_MILLIS_MAX);
         AlertSilence silence = new AlertSilence(
                 project,
                 LogProjectStore.checkId(

@@ -52,7 +52,13 @@ public final class AlertStateTracker {
 
         AlertTransition toTransition(String newStatus) {
             return new AlertTransition(
-                    newStatus, finding.labels(), finding.value(), finding.summary(), finding.example(), startedMs, suppressed);
+                    newStatus,
+                    finding.labels(),
+                    finding.value(),
+                    finding.summary(),
+                    finding.example(),
+                    startedMs,
+                    suppressed);
         }
     }
 
@@ -108,8 +114,13 @@ public final class AlertStateTracker {
     }
 
     private static Alert advanceMatchedAlert(
-            AlertNotificationPolicy policy, Alert previous, AlertMatch match, List<AlertSilence> silences, long nowMillis) {
-        boolean isStillPending = previous.status().equals(PENDING) && policy.forMs() > Math.max(0, nowMillis - previous.startedMs());
+            AlertNotificationPolicy policy,
+            Alert previous,
+            AlertMatch match,
+            List<AlertSilence> silences,
+            long nowMillis) {
+        boolean isStillPending =
+                previous.status().equals(PENDING) && policy.forMs() > Math.max(0, nowMillis - previous.startedMs());
         boolean isNotified = previous.status().equals(FIRING) && previous.suppressed() == null;
         if (isStillPending || isNotified) {
             return new Alert(previous.status(), match, previous.startedMs(), null, previous.notifiedMs());
@@ -119,7 +130,11 @@ public final class AlertStateTracker {
                 ? SILENCE
                 : isInCooldown(policy, previous, nowMillis) ? COOLDOWN : null;
         return new Alert(
-                FIRING, match, previous.startedMs(), suppressed, suppressed == null ? nowMillis : previous.notifiedMs());
+                FIRING,
+                match,
+                previous.startedMs(),
+                suppressed,
+                suppressed == null ? nowMillis : previous.notifiedMs());
     }
 
     private static boolean isInCooldown(AlertNotificationPolicy policy, Alert alert, long nowMillis) {

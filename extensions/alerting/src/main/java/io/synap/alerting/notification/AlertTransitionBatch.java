@@ -50,15 +50,17 @@ public record AlertTransitionBatch(
 
     /** Returns one notification for the batch, or empty if all transitions are suppressed. */
     public Optional<AlertNotification> notification() {
-        List<AlertTransition> unsuppressed =
-                changes.stream().filter(transition -> transition.suppressed() == null).toList();
+        List<AlertTransition> unsuppressed = changes.stream()
+                .filter(transition -> transition.suppressed() == null)
+                .toList();
         if (unsuppressed.isEmpty()) {
             return Optional.empty();
         }
         int firing = (int) unsuppressed.stream()
                 .filter(transition -> transition.status().equals(AlertStateTracker.FIRING))
                 .count();
-        List<AlertTransition> listed = unsuppressed.subList(0, Math.min(unsuppressed.size(), AlertNotification.ALERTS_MAX));
+        List<AlertTransition> listed =
+                unsuppressed.subList(0, Math.min(unsuppressed.size(), AlertNotification.ALERTS_MAX));
         return Optional.of(new AlertNotification(
                 id,
                 "alert." + (firing > 0 ? AlertStateTracker.FIRING : AlertStateTracker.RESOLVED),
@@ -79,7 +81,8 @@ public record AlertTransitionBatch(
     /** The alerts that fire and are not suppressed. */
     public List<FiringAlert> firing() {
         return changes.stream()
-                .filter(transition -> transition.status().equals(AlertStateTracker.FIRING) && transition.suppressed() == null)
+                .filter(transition ->
+                        transition.status().equals(AlertStateTracker.FIRING) && transition.suppressed() == null)
                 .map(transition -> new FiringAlert(
                         origin.project(),
                         origin.id(),

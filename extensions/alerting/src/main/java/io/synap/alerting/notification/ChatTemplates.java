@@ -1,9 +1,9 @@
 package io.synap.alerting.notification;
 
-import io.synap.protocol.text.Plural;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.text.Plural;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +64,8 @@ final class ChatTemplates {
 
     /** An embed with a code block. Discord has no escape for a backtick in a code block. */
     static Map<String, Object> discord(AlertNotification notification) {
-        String text = String.join("\n\n", paragraphs(notification, paragraph -> paragraph.replace('`', '\''), DISCORD_BYTES_MAX));
+        String text = String.join(
+                "\n\n", paragraphs(notification, paragraph -> paragraph.replace('`', '\''), DISCORD_BYTES_MAX));
         Object embed = Map.of(
                 "title",
                 notification.subject(),
@@ -139,7 +140,8 @@ final class ChatTemplates {
             paragraphs.add(Plural.of(omitted, "further alert is", "further alerts are") + " in the history.");
         }
         if (data.groupsOmitted() > 0) {
-            paragraphs.add(Plural.of(data.groupsOmitted(), "further group is", "further groups are") + " above the limit of the rule.");
+            paragraphs.add(Plural.of(data.groupsOmitted(), "further group is", "further groups are")
+                    + " above the limit of the rule.");
         }
         paragraphs.add(rule);
         return paragraphs;

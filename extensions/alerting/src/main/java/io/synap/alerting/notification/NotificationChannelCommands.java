@@ -71,7 +71,8 @@ final class NotificationChannelCommands {
             "to",
             List.of(NotificationChannel.EMAIL));
 
-    private static final ListQuerySchema<NotificationChannel> LIST_SCHEMA = ListQuerySchema.of("id", NotificationChannel::id)
+    private static final ListQuerySchema<NotificationChannel> LIST_SCHEMA = ListQuerySchema.of(
+                    "id", NotificationChannel::id)
             .text("type", NotificationChannel::type)
             .time("created_ms", NotificationChannel::createdMs)
             .searching("id");
@@ -81,6 +82,7 @@ final class NotificationChannelCommands {
     private final NotificationDispatcher dispatcher;
     /** Returns the ids of the rules that use a channel, given the project and the channel id. */
     private final BiFunction<String, String, List<String>> rulesUsingChannel;
+
     private final ExtensionFeatureLevel features;
 
     NotificationChannelCommands(
@@ -103,7 +105,8 @@ final class NotificationChannelCommands {
                 NotificationDescriptors.UPDATE_CHANNEL,
                 request -> metadata.exclusively(() -> ExtensionReply.of(toJson(save(findChannel(request), request)))));
         handlers.add(
-                NotificationDescriptors.DELETE_CHANNEL, request -> metadata.exclusively(() -> delete(findChannel(request))));
+                NotificationDescriptors.DELETE_CHANNEL,
+                request -> metadata.exclusively(() -> delete(findChannel(request))));
     }
 
     private NotificationChannel findChannel(ExtensionRequest request) {

@@ -206,6 +206,7 @@ public final class NotificationDispatcher {
         }
         return deliveryWorkers.computeIfAbsent(
                 NotificationChannel.queueName(project, id),
-                queue -> new NotificationWorker(store, counters, sender, project, id, () -> firingAlerts.apply(project, id)));
+                queue -> new NotificationWorker(
+                        store, counters, sender, project, id, () -> firingAlerts.apply(project, id)));
     }
 }

@@ -26,7 +26,11 @@ interface AlertCondition {
      * @param firing the labels of the firing alerts, which an ingestion outage does not resolve
      */
     record EvaluationContext(
-            long watermarkMillis, long previousWatermarkMillis, long ingestingSinceMillis, Set<Map<String, String>> firing, int groupsMax) {
+            long watermarkMillis,
+            long previousWatermarkMillis,
+            long ingestingSinceMillis,
+            Set<Map<String, String>> firing,
+            int groupsMax) {
         /**
          * Whether a lack of lines may raise an alert: ingestion was uninterrupted since {@code fromMillis}, or the
          * alert already fires.

@@ -42,8 +42,8 @@ record AlertDryRun(
         boolean isComplete = true;
         if (spec.type().readsRecords()) {
             // An absence rule discovers its groups in the preceding window.
-            boolean needsGroups = spec.type() == AlertRuleType.ABSENCE
-                    && !spec.groupBy().isEmpty();
+            boolean needsGroups =
+                    spec.type() == AlertRuleType.ABSENCE && !spec.groupBy().isEmpty();
             long from = watermarkMillis - (needsGroups ? 2 : 1) * spec.windowMs();
             LogCountAlertCondition countCondition = new LogCountAlertCondition(spec, from, List.of());
             PatternIdResolver patterns = new PatternIdResolver(rooms);
@@ -55,13 +55,18 @@ record AlertDryRun(
         } else {
             condition = alertService.createCondition(rule);
         }
-        Optional<AlertCondition.Outcome> result = condition.evaluate(
-                new AlertCondition.EvaluationContext(reader.watermarkMillis(), watermarkMillis, 0, Set.of(), groupsMax));
+        Optional<AlertCondition.Outcome> result = condition.evaluate(new AlertCondition.EvaluationContext(
+                reader.watermarkMillis(), watermarkMillis, 0, Set.of(), groupsMax));
         AlertCondition.Outcome outcome = result.orElse(new AlertCondition.Outcome(List.of(), 0));
         AlertNotificationPolicy immediatePolicy = new AlertNotificationPolicy(
                 policy.project(), policy.id(), policy.name(), policy.severity(), policy.labels(), List.of(), 0, 0);
         List<AlertTransition> changes = AlertStateTracker.step(
-                        immediatePolicy, List.of(), outcome.matches(), AlertSilence.active(store, policy.project()), watermarkMillis, 0)
+                        immediatePolicy,
+                        List.of(),
+                        outcome.matches(),
+                        AlertSilence.active(store, policy.project()),
+                        watermarkMillis,
+                        0)
                 .changes();
         return new AlertDryRun(
                 changes,

@@ -53,8 +53,8 @@ final class AlertLogReader {
         RoomEvent<byte[]> oldestInput = rooms.input().first(From.first()).orElse(null);
         oldestInputId = oldestInput != null ? oldestInput.streamId() : null;
         watermarkMillis = oldestInput != null ? Math.min(now, LogProjectRooms.receivedMillis(oldestInput)) : now;
-        isBacklogged =
-                oldestInput != null && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
+        isBacklogged = oldestInput != null
+                && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
         records = rooms.records().info();
     }
 
@@ -107,7 +107,9 @@ final class AlertLogReader {
                     event.offset(),
                     receivedMillis,
                     decodedRecords,
-                    decodedRecords.stream().filter(record -> firstIndexes.contains(record.index())).toList());
+                    decodedRecords.stream()
+                            .filter(record -> firstIndexes.contains(record.index()))
+                            .toList());
         } catch (RuntimeException e) {
             LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), e.toString());
             return new Event(event.offset(), receivedMillis, List.of(), List.of());

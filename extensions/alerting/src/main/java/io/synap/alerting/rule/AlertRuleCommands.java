@@ -41,7 +41,8 @@ final class AlertRuleCommands {
                 return "disabled";
             }
             return Stream.of(AlertStateTracker.FIRING, AlertStateTracker.PENDING)
-                    .filter(alertStatus -> status.alertsWithStatus(alertStatus).findAny().isPresent())
+                    .filter(alertStatus ->
+                            status.alertsWithStatus(alertStatus).findAny().isPresent())
                     .findFirst()
                     .orElse(error.isEmpty() ? "ok" : "failing");
         }
@@ -128,8 +129,8 @@ final class AlertRuleCommands {
             request.caller().requireMetrics();
         }
         LogProjectRooms rooms = store.rooms(request.project());
-        AlertRule rule =
-                baseRule.updatedFrom(request, store.nowMillis(), rooms.records().info().nextOffset());
+        AlertRule rule = baseRule.updatedFrom(
+                request, store.nowMillis(), rooms.records().info().nextOffset());
         rule.origin().channels().forEach(id -> dispatcher.require(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
             var _ = alertService.createCondition(rule);
@@ -176,7 +177,10 @@ final class AlertRuleCommands {
                 : findRule(request);
         int ruleCount = metadata.list(AlertRule.KIND, request.project()).size();
         return ExtensionReply.of(AlertDryRun.of(
-                store, alertService, applyRequest(baseRule, request), AlertService.ruleGroupsMax(alertService.projectGroupsMax(), ruleCount)));
+                store,
+                alertService,
+                applyRequest(baseRule, request),
+                AlertService.ruleGroupsMax(alertService.projectGroupsMax(), ruleCount)));
     }
 
     private ExtensionReply listActiveAlerts(ExtensionRequest request) {
@@ -214,10 +218,12 @@ final class AlertRuleCommands {
 
     private ExtensionReply replyWithRule(ExtensionRequest request, AlertRule rule) {
         String project = rule.origin().project();
-        Row row = rowMapper(project, metadata.list(AlertRule.KIND, project).size()).apply(rule);
+        Row row = rowMapper(project, metadata.list(AlertRule.KIND, project).size())
+                .apply(rule);
         // The rule's state reveals whether the logs match, so it requires read permission.
         boolean mayRead = request.caller().hasPermission(Permission.READ, project);
-        return ExtensionReply.of(toJson(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
+        return ExtensionReply.of(
+                toJson(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
     }
 
     private static ObjectNode toJson(Row row) {
@@ -233,7 +239,9 @@ final class AlertRuleCommands {
                 .put("updated_ms", rule.updatedMs())
                 .put("state", row.state())
                 .put("firing", status.alertsWithStatus(AlertStateTracker.FIRING).count())
-                .put("pending", status.alertsWithStatus(AlertStateTracker.PENDING).count())
+                .put(
+                        "pending",
+                        status.alertsWithStatus(AlertStateTracker.PENDING).count())
                 .put("groups_max", row.groupsMax())
                 .put("groups_omitted", status.groupsOmitted());
         if (status.evaluatedMs() != 0) {

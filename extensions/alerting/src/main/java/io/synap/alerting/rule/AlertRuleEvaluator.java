@@ -158,12 +158,15 @@ final class AlertRuleEvaluator {
         } catch (RuntimeException e) {
             error = TextTruncation.line(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         }
-        if (outcome.isEmpty() && error.isEmpty() && now - context.previousWatermarkMillis() > intervalMillis + LAG_MILLIS_MAX) {
+        if (outcome.isEmpty()
+                && error.isEmpty()
+                && now - context.previousWatermarkMillis() > intervalMillis + LAG_MILLIS_MAX) {
             error = "the rule is not evaluated, because the worker or the index is behind";
         }
         (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
         if (outcome.isEmpty()) {
-            status = new AlertRuleState.Status(previous.alerts(), now, previous.untilMs(), error, previous.groupsOmitted());
+            status = new AlertRuleState.Status(
+                    previous.alerts(), now, previous.untilMs(), error, previous.groupsOmitted());
             return;
         }
         long omitted = outcome.get().omitted();
@@ -180,8 +183,10 @@ final class AlertRuleEvaluator {
                 condition.onPublished(batch);
             }
             checkpoint(null);
-        } else if (!status.labelsWithStatus(AlertStateTracker.PENDING).equals(previous.labelsWithStatus(AlertStateTracker.PENDING))
-                || (now - checkpointMillis >= CHECKPOINT_INTERVAL_MILLIS && (offset != checkpointRecordOffset || offset() == Long.MAX_VALUE))) {
+        } else if (!status.labelsWithStatus(AlertStateTracker.PENDING)
+                        .equals(previous.labelsWithStatus(AlertStateTracker.PENDING))
+                || (now - checkpointMillis >= CHECKPOINT_INTERVAL_MILLIS
+                        && (offset != checkpointRecordOffset || offset() == Long.MAX_VALUE))) {
             checkpoint(null);
         }
     }

@@ -47,7 +47,9 @@ record AlertRuleState(
         }
 
         Set<Map<String, String>> labelsWithStatus(String status) {
-            return alertsWithStatus(status).map(alert -> alert.finding().labels()).collect(Collectors.toSet());
+            return alertsWithStatus(status)
+                    .map(alert -> alert.finding().labels())
+                    .collect(Collectors.toSet());
         }
     }
 

@@ -12,7 +12,6 @@ import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.logs.analysis.anomaly.LiveIncidentMonitor;
 import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -38,8 +38,7 @@ final class AnomalyAlertCondition implements AlertCondition {
     /** The findings of the previous evaluation, keyed by alert labels. */
     private Map<Map<String, String>, AnomalyFinding> previousFindings = Map.of();
 
-    AnomalyAlertCondition(
-            LogProjectStore store, LiveIncidentMonitor monitor, String project, AlertConditionSpec spec) {
+    AnomalyAlertCondition(LogProjectStore store, LiveIncidentMonitor monitor, String project, AlertConditionSpec spec) {
         this.store = store;
         this.monitor = monitor;
         this.project = project;
@@ -66,22 +65,29 @@ final class AnomalyAlertCondition implements AlertCondition {
             List<AnomalyFinding> explainedFindings = standaloneFindings.stream()
                     .filter(finding -> incident.explains(finding, MINUTE_MILLIS))
                     .toList();
-            List<Map<String, String>> existingAlerts = Stream.concat(context.firing().stream(), previousFindings.keySet().stream())
+            List<Map<String, String>> existingAlerts = Stream.concat(
+                            context.firing().stream(), previousFindings.keySet().stream())
                     .filter(labels -> belongsToIncident(labels, incident, explainedFindings))
                     .toList();
-            if (!existingAlerts.isEmpty() || incident.findings().stream().anyMatch(finding -> shouldAlert(finding, context))) {
+            if (!existingAlerts.isEmpty()
+                    || incident.findings().stream().anyMatch(finding -> shouldAlert(finding, context))) {
                 standaloneFindings.removeAll(explainedFindings);
                 AnomalyFinding cause = incident.findings().getFirst();
                 // A lack of records during server downtime must not resolve the alert.
-                boolean isUnobserved = !existingAlerts.isEmpty() && fromMillis < context.ingestingSinceMillis() && incident.isOngoing();
+                boolean isUnobserved = !existingAlerts.isEmpty()
+                        && fromMillis < context.ingestingSinceMillis()
+                        && incident.isOngoing();
                 if (incident.toMillis() > fromMillis || isUnobserved) {
                     (existingAlerts.isEmpty() ? List.of(labels(cause)) : existingAlerts)
                             .forEach(labels -> findingsByLabels.putIfAbsent(labels, cause));
                 }
             }
         }
-        standaloneFindings.stream().filter(finding -> shouldAlert(finding, context)).forEach(finding -> findingsByLabels.putIfAbsent(labels(finding), finding));
-        if (!result.isComplete() && context.firing().stream().anyMatch(labels -> canBeMissingIncident(labels, findingsByLabels))) {
+        standaloneFindings.stream()
+                .filter(finding -> shouldAlert(finding, context))
+                .forEach(finding -> findingsByLabels.putIfAbsent(labels(finding), finding));
+        if (!result.isComplete()
+                && context.firing().stream().anyMatch(labels -> canBeMissingIncident(labels, findingsByLabels))) {
             return Optional.empty();
         }
         previousFindings = findingsByLabels;
@@ -92,7 +98,8 @@ final class AnomalyAlertCondition implements AlertCondition {
                 context));
     }
 
-    private boolean canBeMissingIncident(Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> findingsByLabels) {
+    private boolean canBeMissingIncident(
+            Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> findingsByLabels) {
         AnomalyFinding earlier = previousFindings.get(labels);
         AnomalyFinding current = findingsByLabels.get(labels);
         return earlier == null
@@ -101,7 +108,8 @@ final class AnomalyAlertCondition implements AlertCondition {
     }
 
     /** Matches an alert to an incident by its previous finding or, after a failover, by its labels alone. */
-    private boolean belongsToIncident(Map<String, String> labels, LogIncident incident, List<AnomalyFinding> explainedFindings) {
+    private boolean belongsToIncident(
+            Map<String, String> labels, LogIncident incident, List<AnomalyFinding> explainedFindings) {
         AnomalyFinding earlier = previousFindings.get(labels);
         if (earlier != null) {
             return earlier.change() == null

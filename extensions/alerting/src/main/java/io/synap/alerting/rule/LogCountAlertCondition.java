@@ -140,7 +140,8 @@ final class LogCountAlertCondition implements AlertCondition {
 
     @Override
     public Optional<Outcome> evaluate(EvaluationContext context) {
-        List<AlertMatch> matches = spec.type() == AlertRuleType.ABSENCE ? findAbsentGroups(context) : findGroupsAboveThreshold(context);
+        List<AlertMatch> matches =
+                spec.type() == AlertRuleType.ABSENCE ? findAbsentGroups(context) : findGroupsAboveThreshold(context);
         // Sort by importance, because a notification lists only the first matches.
         matches.sort(Comparator.comparing((AlertMatch match) -> !match.labels().equals(OVERFLOW))
                 .thenComparingDouble(match -> -match.value()));
@@ -156,8 +157,8 @@ final class LogCountAlertCondition implements AlertCondition {
             long count = Math.max(group.peak, countInWindow(group, context.watermarkMillis()));
             group.peak = 0;
             if (count > spec.threshold()) {
-                String summary =
-                        count + " " + noun + (count == 1 ? "" : "s") + " in " + AlertCondition.formatDuration(spec.windowMs());
+                String summary = count + " " + noun + (count == 1 ? "" : "s") + " in "
+                        + AlertCondition.formatDuration(spec.windowMs());
                 matches.add(toMatch(group, count, summary + limit, context));
             }
         }

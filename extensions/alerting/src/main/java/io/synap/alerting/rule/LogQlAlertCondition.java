@@ -72,7 +72,8 @@ final class LogQlAlertCondition implements AlertCondition {
     }
 
     private boolean probe(LogQlLineSource.Scan scan, LogQlLineSource.Order order, Predicate<LabeledLogLine> reader) {
-        shortestRangeMillis = Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS_PER_MILLI));
+        shortestRangeMillis =
+                Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS_PER_MILLI));
         lookbackMillis = Math.max(lookbackMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS_PER_MILLI));
         return true;
     }
@@ -85,8 +86,14 @@ final class LogQlAlertCondition implements AlertCondition {
         long end = context.watermarkMillis() - spec.delayMs();
         IndexedLogQlSource source = new IndexedLogQlSource(store, index, project, QUERY_TIMEOUT);
         long start = System.nanoTime();
-        LogQlMetricResult result = parseQuery().metrics(
-                        source, steps(end, canFireOnMissingLines || hasTimedOut ? 0 : context.watermarkMillis() - context.previousWatermarkMillis()));
+        LogQlMetricResult result = parseQuery()
+                .metrics(
+                        source,
+                        steps(
+                                end,
+                                canFireOnMissingLines || hasTimedOut
+                                        ? 0
+                                        : context.watermarkMillis() - context.previousWatermarkMillis()));
         hasTimedOut = System.nanoTime() - start > QUERY_TIMEOUT.toNanos();
         if (result.isPartial()) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", source.warnings()));
@@ -108,7 +115,10 @@ final class LogQlAlertCondition implements AlertCondition {
     private QueryTimeSteps steps(long endMillis, long spanMillis) {
         long step = Math.max(1, Math.min(spanMillis, shortestRangeMillis));
         long count = Math.clamp(Math.ceilDiv(spanMillis, step), 1, STEPS_MAX);
-        return QueryTimeSteps.of((endMillis - (count - 1) * step) * NANOS_PER_MILLI, endMillis * NANOS_PER_MILLI, step * NANOS_PER_MILLI);
+        return QueryTimeSteps.of(
+                (endMillis - (count - 1) * step) * NANOS_PER_MILLI,
+                endMillis * NANOS_PER_MILLI,
+                step * NANOS_PER_MILLI);
     }
 
     private AlertMatch toMatch(SortedMap<String, String> labels, double value) {

@@ -38,7 +38,8 @@ final class PatternIdResolver {
 
     private void resolve(String id) {
         if (!currentIds.containsKey(id)) {
-            UnaryOperator<String> toCurrentId = redirects == null ? new StoredPatternReader(rooms).currentIdResolver() : redirects;
+            UnaryOperator<String> toCurrentId =
+                    redirects == null ? new StoredPatternReader(rooms).currentIdResolver() : redirects;
             if (redirects == null) {
                 currentIds.replaceAll((formerId, staleId) -> toCurrentId.apply(formerId));
             }

@@ -48,7 +48,8 @@ final class PerformanceAlertCondition implements AlertCondition {
     public Optional<Outcome> evaluate(EvaluationContext context) {
         List<AlertMatch> matches = metricSource.metrics().stream()
                 .filter(this::isMatch)
-                .map(metric -> new AlertMatch(AlertMatch.truncateLabels(metric.labels()), metric.value(), summary(metric), ""))
+                .map(metric ->
+                        new AlertMatch(AlertMatch.truncateLabels(metric.labels()), metric.value(), summary(metric), ""))
                 .toList();
         return Optional.of(Outcome.limited(matches, context));
     }
@@ -56,7 +57,9 @@ final class PerformanceAlertCondition implements AlertCondition {
     private boolean isMatch(Metric metric) {
         return (spec.metric().equals(ALL) || spec.metric().equals(metric.metric()))
                 && metric.labels().entrySet().containsAll(spec.filters().entrySet())
-                && (usesConfiguredThresholds ? metric.value() > metric.threshold() : spec.meetsThreshold(metric.value()));
+                && (usesConfiguredThresholds
+                        ? metric.value() > metric.threshold()
+                        : spec.meetsThreshold(metric.value()));
     }
 
     private String summary(Metric metric) {

@@ -99,7 +99,8 @@ final class ProjectAlertEvaluator {
         dueMillis.set(now + SLICE_INTERVAL_MILLIS_MAX);
         try {
             if (!closed && store.metadata().isPresent(rooms.project())) {
-                ingestingSinceMillis = loaded && Math.abs(now - lastSliceMillis) < PAUSE_THRESHOLD_MILLIS ? ingestingSinceMillis : now;
+                ingestingSinceMillis =
+                        loaded && Math.abs(now - lastSliceMillis) < PAUSE_THRESHOLD_MILLIS ? ingestingSinceMillis : now;
                 lastSliceMillis = now;
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
             } else {
@@ -147,8 +148,10 @@ final class ProjectAlertEvaluator {
                 .filter(evaluator -> evaluator.dueMillis(now) <= now)
                 .sorted(Comparator.comparingLong(evaluator -> evaluator.dueMillis(now)))
                 .takeWhile(evaluator -> !closed && timeBudget.shouldContinue(0))
-                .forEach(evaluator -> evaluator.evaluate(reader.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
-        for (Map.Entry<String, AlertRuleEvaluator> entry : Map.copyOf(evaluators).entrySet()) {
+                .forEach(evaluator ->
+                        evaluator.evaluate(reader.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
+        for (Map.Entry<String, AlertRuleEvaluator> entry :
+                Map.copyOf(evaluators).entrySet()) {
             if (!rules.containsKey(entry.getKey()) && entry.getValue().dueMillis(now) == Long.MAX_VALUE) {
                 entry.getValue().remove();
                 evaluators.remove(entry.getKey());
@@ -176,7 +179,8 @@ final class ProjectAlertEvaluator {
         Map<String, AlertRule> rules = new HashMap<>();
         for (AlertRule rule : store.metadata().list(AlertRule.KIND, rooms.project())) {
             rules.put(rule.id(), rule);
-            evaluators.computeIfAbsent(rule.id(), id -> new AlertRuleEvaluator(store, counters, dispatcher, rule.origin()));
+            evaluators.computeIfAbsent(
+                    rule.id(), id -> new AlertRuleEvaluator(store, counters, dispatcher, rule.origin()));
         }
         evaluators.forEach((id, evaluator) -> evaluator.syncWithRule(rules.get(id), conditionFactory));
         return rules;

@@ -72,7 +72,8 @@ final class RequestAlertCondition implements AlertCondition {
         }
         long now = store.nowMillis();
         if (spec.metric().equals("count") && !spec.operator().startsWith("gt")) {
-            return Optional.of(Outcome.limited(findLowTrafficGroups(context, floorToMinute(now)).values(), context));
+            return Optional.of(Outcome.limited(
+                    findLowTrafficGroups(context, floorToMinute(now)).values(), context));
         }
         Map<SortedMap<String, String>, AlertMatch> matches = matchesAt(newQuery(), floorToMinute(now));
         Outage previousOutage = outage;
@@ -84,11 +85,15 @@ final class RequestAlertCondition implements AlertCondition {
         }
         long lastEvaluationMillis = evaluatedMillis;
         if (lastEvaluationMillis == 0) {
-            lastEvaluationMillis = context.ingestingSinceMillis() > context.previousWatermarkMillis() ? context.previousWatermarkMillis() : now;
+            lastEvaluationMillis = context.ingestingSinceMillis() > context.previousWatermarkMillis()
+                    ? context.previousWatermarkMillis()
+                    : now;
         }
         evaluatedMillis = now;
         if (floorToMinute(lastEvaluationMillis) < floorToMinute(now) - MINUTE_MILLIS) {
-            outage = context.ingestingSinceMillis() > lastEvaluationMillis ? new Outage(lastEvaluationMillis, now, new HashSet<>()) : outage;
+            outage = context.ingestingSinceMillis() > lastEvaluationMillis
+                    ? new Outage(lastEvaluationMillis, now, new HashSet<>())
+                    : outage;
             matchesBetween(lastEvaluationMillis, now).forEach(matches::putIfAbsent);
         }
         Outcome outcome = Outcome.limited(matches.values(), context);
@@ -190,13 +195,14 @@ final class RequestAlertCondition implements AlertCondition {
     }
 
     private String summary(double value, long count) {
-        String requests =
-                count + (count == 1 ? " request in " : " requests in ") + AlertCondition.formatDuration(spec.windowMs());
+        String requests = count
+                + (count == 1 ? " request in " : " requests in ")
+                + AlertCondition.formatDuration(spec.windowMs());
         String unit = spec.metric().startsWith("p") ? " ms" : "";
         String limit = " (" + spec.operator() + " " + AlertCondition.formatNumber(spec.threshold()) + unit + ")";
         return spec.metric().equals("count")
                 ? requests + limit
-                : spec.metric() + " is " + AlertCondition.formatNumber(RequestStatistics.rounded(value)) + unit + " for "
-                        + requests + limit;
+                : spec.metric() + " is " + AlertCondition.formatNumber(RequestStatistics.rounded(value)) + unit
+                        + " for " + requests + limit;
     }
 }

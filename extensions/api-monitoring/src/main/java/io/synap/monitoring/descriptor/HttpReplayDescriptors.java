@@ -31,12 +31,15 @@ public final class HttpReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
     private static final Field REPLAY_METHOD = string("method", "The method of the request.");
     private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is truncated.");
-    public static final Field METHOD = string("method", "The methods to capture, such as POST or POST,PUT; empty for all.");
+    public static final Field METHOD =
+            string("method", "The methods to capture, such as POST or POST,PUT; empty for all.");
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
-    public static final Field STATUS =
-            field("status", anyOf(STRING, JsonType.INTEGER), "The statuses to capture, such as 404, 5xx or 404,5xx; empty for all.");
-    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "The minimum request duration.")
-            .range(0, Integer.MAX_VALUE);
+    public static final Field STATUS = field(
+            "status",
+            anyOf(STRING, JsonType.INTEGER),
+            "The statuses to capture, such as 404, 5xx or 404,5xx; empty for all.");
+    public static final Field DURATION_MS_MIN =
+            integer("duration_ms_min", "The minimum request duration.").range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
             number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
     public static final Field QUERY = filter("query");

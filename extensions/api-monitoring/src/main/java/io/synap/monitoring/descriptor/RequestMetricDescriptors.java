@@ -99,7 +99,8 @@ public final class RequestMetricDescriptors {
             integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged."),
             integer("lag_ms", "For how long the oldest record that is not aggregated has waited."));
     private static final FieldSchema RANGE = FieldSchema.of(METRIC_PROJECT, START_DATE, END_DATE);
-    private static final FieldSchema METRIC_SUMS_TYPE = type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, STATISTICS);
+    private static final FieldSchema METRIC_SUMS_TYPE =
+            type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, STATISTICS);
     private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
             type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =

@@ -39,7 +39,8 @@ public final class TraceDescriptors {
             "TraceGap",
             string("source", "The source whose results are incomplete.")
                     .oneOf("requests", "events", "jobs", "messages", "logs", "ids", "tree"),
-            string("reason", "The reason why the results are incomplete.").oneOf("limit", "time", "index", "other_group", "depth"));
+            string("reason", "The reason why the results are incomplete.")
+                    .oneOf("limit", "time", "index", "other_group", "depth"));
     private static final FieldSchema TRACE_NODE_TYPE = type(
             "TraceNode",
             string("kind", "The kind of the node.").oneOf("request", "event", "job", "message", "log"),

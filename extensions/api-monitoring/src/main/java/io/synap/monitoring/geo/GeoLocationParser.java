@@ -68,9 +68,15 @@ public final class GeoLocationParser {
         double latitude = parseDegrees(lat);
         double longitude = parseDegrees(lon);
         // App Engine sends 0,0 for a client whose city it does not know.
-        boolean hasCoordinates = Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180 && (latitude != 0 || longitude != 0);
+        boolean hasCoordinates =
+                Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180 && (latitude != 0 || longitude != 0);
         return new GeoLocation(
-                code, cleanName(region), cleanName(city), hasCoordinates ? latitude : Double.NaN, hasCoordinates ? longitude : Double.NaN, source);
+                code,
+                cleanName(region),
+                cleanName(city),
+                hasCoordinates ? latitude : Double.NaN,
+                hasCoordinates ? longitude : Double.NaN,
+                source);
     }
 
     /**
@@ -96,7 +102,8 @@ public final class GeoLocationParser {
                             decodeName(headers.apply(platform.region())),
                             decodeName(headers.apply(platform.city())),
                             headers.apply(platform.lat()).split(",", -1)[0],
-                            List.of(headers.apply(platform.lon()).split(",", -1)).getLast(),
+                            List.of(headers.apply(platform.lon()).split(",", -1))
+                                    .getLast(),
                             GeoLocation.Source.PLATFORM);
             if (location.isKnown()) {
                 return location;

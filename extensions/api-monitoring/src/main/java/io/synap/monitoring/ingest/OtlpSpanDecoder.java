@@ -106,7 +106,10 @@ final class OtlpSpanDecoder {
     private static void copyHttpAttributes(RawRequestRecord record, LogAttributeCollector span, boolean hasFailed) {
         // A span has no status code if the handler threw or the client disconnected.
         record.status = number(
-                span, hasFailed ? 500 : HttpRequestRecord.CLIENT_CLOSED_REQUEST, "http.response.status_code", "http.status_code");
+                span,
+                hasFailed ? 500 : HttpRequestRecord.CLIENT_CLOSED_REQUEST,
+                "http.response.status_code",
+                "http.status_code");
         record.requestBytes = number(
                 span,
                 0,
@@ -135,7 +138,9 @@ final class OtlpSpanDecoder {
             if (name.startsWith(HEADER_ATTRIBUTE_PREFIX)) {
                 boolean isArray = values.startsWith("[\"") && values.endsWith("\"]") && values.length() > 3;
                 headers.put(
-                        name.substring(HEADER_ATTRIBUTE_PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-'),
+                        name.substring(HEADER_ATTRIBUTE_PREFIX.length())
+                                .toLowerCase(Locale.ROOT)
+                                .replace('_', '-'),
                         isArray ? LazyJsonValue.unescape(values.substring(2, values.length() - 2)) : values);
             }
         });

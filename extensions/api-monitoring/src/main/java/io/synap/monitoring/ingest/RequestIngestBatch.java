@@ -27,7 +27,8 @@ final class RequestIngestBatch {
      * A fast path that skips redaction: every known secret format is longer than these path segments or uses other
      * characters.
      */
-    private static final Pattern SECRET_FREE = Pattern.compile("(?:(?:[0-9a-f-]++|[a-z]++|[\\w.@-]{0,13}+)(?:/|\\z))*+");
+    private static final Pattern SECRET_FREE =
+            Pattern.compile("(?:(?:[0-9a-f-]++|[a-z]++|[\\w.@-]{0,13}+)(?:/|\\z))*+");
 
     private final IngestHeapBudget.Reservation heap;
     private final RedactionSettings redactionSettings;

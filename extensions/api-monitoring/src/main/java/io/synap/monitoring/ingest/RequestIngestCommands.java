@@ -1,6 +1,5 @@
 package io.synap.monitoring.ingest;
 
-import io.synap.protocol.text.Plural;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -13,6 +12,7 @@ import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.monitoring.request.RequestIngestCounters;
+import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.util.function.BiConsumer;
 
@@ -40,7 +40,8 @@ public final class RequestIngestCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(RequestRecordDescriptors.PUSH, this::push);
         handlers.add(
-                RequestRecordDescriptors.OTLP, LogLineIngestCommands.withProtocolErrors(new OtlpLogsProtocol(), this::ingestTraces));
+                RequestRecordDescriptors.OTLP,
+                LogLineIngestCommands.withProtocolErrors(new OtlpLogsProtocol(), this::ingestTraces));
     }
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {

@@ -43,8 +43,9 @@ final class RequestRecordJsonDecoder {
         boolean isJsonLines = declaresJsonLines || looksLikeJsonLines(body);
         for (int position = LazyJsonValue.skipBlanks(body, 0, body.length); position < body.length; ) {
             int start = position;
-            int end =
-                    isJsonLines ? LazyJsonValue.lineEnd(body, position) : readValue(LazyJsonValue.first(body, position, body.length));
+            int end = isJsonLines
+                    ? LazyJsonValue.lineEnd(body, position)
+                    : readValue(LazyJsonValue.first(body, position, body.length));
             if (isJsonLines) {
                 batch.decodeRecord(() -> add(LazyJsonValue.object(body, start, end)));
             }
@@ -149,8 +150,9 @@ final class RequestRecordJsonDecoder {
     private static Map<String, String> headers(@Nullable LazyJsonValue object) {
         Map<String, String> headers = new LinkedHashMap<>();
         int count = 0;
-        for (LazyJsonValue field :
-                object == null ? List.<LazyJsonValue>of() : requireObject(object).members()) {
+        for (LazyJsonValue field : object == null
+                ? List.<LazyJsonValue>of()
+                : requireObject(object).members()) {
             for (LazyJsonValue value : field.isArray() ? field.elements() : List.of(field)) {
                 if (++count > HEADERS_MAX) {
                     return headers;

@@ -62,10 +62,12 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
                     .append(
                             isEncoded
                                     ? BINARY
-                                    : decode(part.content(), part.type(), isTruncated).orElse(BINARY))
+                                    : decode(part.content(), part.type(), isTruncated)
+                                            .orElse(BINARY))
                     .append(part.end());
         }
-        Optional<String> decoded = parts.isEmpty() ? decode(bytes, contentType, isTruncated) : Optional.of(text.toString());
+        Optional<String> decoded =
+                parts.isEmpty() ? decode(bytes, contentType, isTruncated) : Optional.of(text.toString());
         return new HttpBodyText(decoded.orElse(""), isTruncated, decoded.isEmpty());
     }
 

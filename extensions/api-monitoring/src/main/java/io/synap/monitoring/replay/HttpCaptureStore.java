@@ -124,7 +124,8 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                 boolean isSampled = !captured.capture().headers().containsKey(HttpReplayRequest.REPLAY_HEADER)
                         && policy.shouldKeep(captured.record(), random.nextDouble());
                 if (isSampled && projectState.takeToken()) {
-                    events.add(NewEvent.of(StoredHttpCapture.redactAndEncode(captured, HttpRedactor.of(store, settings))));
+                    events.add(
+                            NewEvent.of(StoredHttpCapture.redactAndEncode(captured, HttpRedactor.of(store, settings))));
                     bytes += events.getLast().data().length;
                     projectState.charge(events.getLast().data().length);
                 } else {
@@ -170,8 +171,9 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         RoomSettings roomSettings = RoomSettings.unchanged()
                 .keepEvents(SNAPSHOTS_MAX)
                 .keepBytes(settings.retentionBytes())
-                .keepFor(Duration.ofMillis(
-                        Math.min(settings.retention().toMillis(), projectRetentionMillis == 0 ? Long.MAX_VALUE : projectRetentionMillis)))
+                .keepFor(Duration.ofMillis(Math.min(
+                        settings.retention().toMillis(),
+                        projectRetentionMillis == 0 ? Long.MAX_VALUE : projectRetentionMillis)))
                 .compactByKey(false);
         if (!rooms.snapshots().infoIfExists().map(RoomInfo::settings).equals(Optional.of(roomSettings))) {
             store.metadata().addToProject(project, () -> rooms.snapshots().getOrCreate(roomSettings));
@@ -243,10 +245,11 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
      */
     public List<ObjectNode> find(String project, String correlationId, Set<String> requestIds, int limit) {
         return scan(project)
-                .filter(snapshot -> (!snapshot.text("request_id").isEmpty() && requestIds.contains(snapshot.text("request_id")))
-                        || (!correlationId.isEmpty()
-                                && List.of(snapshot.text("correlation_id"), snapshot.text("trace_id"))
-                                        .contains(correlationId)))
+                .filter(snapshot ->
+                        (!snapshot.text("request_id").isEmpty() && requestIds.contains(snapshot.text("request_id")))
+                                || (!correlationId.isEmpty()
+                                        && List.of(snapshot.text("correlation_id"), snapshot.text("trace_id"))
+                                                .contains(correlationId)))
                 .limit(limit)
                 .map(StoredHttpCapture::summary)
                 .toList();

@@ -147,12 +147,17 @@ final class HttpRedactor {
             String value = header.getValue();
             // JSON with an unpaired surrogate in a field name cannot be parsed.
             redactedHeaders.put(
-                    redactText(location, TextTruncation.truncate(InvisibleCharacterFilter.strip(header.getKey()), LOCATION_CHARS_MAX)),
-                    recordIfChanged(location, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : redactHeader(header)));
+                    redactText(
+                            location,
+                            TextTruncation.truncate(
+                                    InvisibleCharacterFilter.strip(header.getKey()), LOCATION_CHARS_MAX)),
+                    recordIfChanged(
+                            location, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : redactHeader(header)));
         });
         String text = redactBody("/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), true);
         boolean isTruncated = body.truncated() || body.text().getBytes(StandardCharsets.UTF_8).length > bytesMax;
-        return new RedactedHttpMessage(redactedHeaders, isTruncated ? truncateToLimit(text) : text, isTruncated, body.binary());
+        return new RedactedHttpMessage(
+                redactedHeaders, isTruncated ? truncateToLimit(text) : text, isTruncated, body.binary());
     }
 
     private String truncateToLimit(String text) {
@@ -167,7 +172,8 @@ final class HttpRedactor {
         boolean isUrl =
                 (value.startsWith("/") || value.contains("://")) && !SecretFieldFinder.isSecret(header.getKey());
         return redactField(
-                header.getKey(), isUrl ? redactSegments(url[0]) + (url.length == 1 ? "" : "?" + redactParameters("", url[1])) : value);
+                header.getKey(),
+                isUrl ? redactSegments(url[0]) + (url.length == 1 ? "" : "?" + redactParameters("", url[1])) : value);
     }
 
     String redactText(String location, String text) {
@@ -230,14 +236,20 @@ final class HttpRedactor {
         }
         // An unencoded form value can contain an ampersand, so the whole text is scanned too.
         return redactText(
-                location, contentType.contains("urlencoded") || FORM.matcher(text).matches() ? redactParameters(location, text) : text);
+                location,
+                contentType.contains("urlencoded") || FORM.matcher(text).matches()
+                        ? redactParameters(location, text)
+                        : text);
     }
 
     private String redactPart(String location, HttpBodyText.Part part) {
         Matcher nameMatcher = PART_NAME.matcher(part.head());
         String name = nameMatcher.find() ? nameMatcher.group(1) : "";
         String partLocation = name.isEmpty() ? location : location + "/" + name;
-        String content = recordIfChanged(partLocation, part.content(), redactParameterValue(name, redactBody(partLocation, part.content(), part.type(), false)));
+        String content = recordIfChanged(
+                partLocation,
+                part.content(),
+                redactParameterValue(name, redactBody(partLocation, part.content(), part.type(), false)));
         // Redact the part headers line by line to preserve their CRLF terminators.
         return Stream.of(part.head().split("\r\n", -1))
                         .map(line -> redactText(partLocation, line))
@@ -285,7 +297,8 @@ final class HttpRedactor {
         locations.add(
                 locations.size() < LOCATIONS_MAX && locationReports++ < LOCATION_REPORTS_MAX
                         ? TextTruncation.abridge(
-                                redactField("", TextTruncation.truncate(location + suffix.get(), 2 * LOCATION_CHARS_MAX)),
+                                redactField(
+                                        "", TextTruncation.truncate(location + suffix.get(), 2 * LOCATION_CHARS_MAX)),
                                 LOCATION_CHARS_MAX)
                         : "/" + location.split("/", 3)[1]);
     }

@@ -35,9 +35,10 @@ final class HttpReplayRequest {
     private static final int BODY_BYTES_MAX = 1 << 20;
 
     /** Hop-by-hop headers, and headers that could route the request to an unchecked host or path. */
-    private static final Pattern RESERVED_HEADERS = Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
-            + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
-            + "|x-forwarded-(?:host|prefix)|forwarded|" + REPLAY_HEADER);
+    private static final Pattern RESERVED_HEADERS =
+            Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
+                + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
+                + "|x-forwarded-(?:host|prefix)|forwarded|" + REPLAY_HEADER);
 
     /** Routing, tracing and encoding headers of the original request. They are sent only if the caller sets them. */
     private static final Pattern STALE_HEADERS = Pattern.compile("accept-encoding|content-encoding|content-md5"
@@ -141,7 +142,8 @@ final class HttpReplayRequest {
                 recorded.getOrDefault("connection", "").toLowerCase(Locale.ROOT).split("\\s*,\\s*", -1));
         headers.putAll(recorded);
         headers.keySet()
-                .removeIf(name -> isReserved(name) || STALE_HEADERS.matcher(name).matches() || hopByHopHeaders.contains(name));
+                .removeIf(name ->
+                        isReserved(name) || STALE_HEADERS.matcher(name).matches() || hopByHopHeaders.contains(name));
         parseOverrides(HEADERS).forEach((rawName, value) -> {
             String name = rawName.toLowerCase(Locale.ROOT);
             if (value.isNull()) {
@@ -152,7 +154,9 @@ final class HttpReplayRequest {
                 headers.put(name, value.asText().strip());
             }
         });
-        headers.entrySet().removeIf(header -> !checkPlaceholders("/headers/" + header.getKey(), header.getKey() + header.getValue(), true));
+        headers.entrySet()
+                .removeIf(header ->
+                        !checkPlaceholders("/headers/" + header.getKey(), header.getKey() + header.getValue(), true));
         headers.forEach((name, value) -> {
             if (!TOKEN.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
                 throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100)
@@ -172,11 +176,13 @@ final class HttpReplayRequest {
                 && (!json.isObject()
                         || json.size() > OVERRIDES_MAX
                         || !json.valueStream().allMatch(JsonNode::isValueNode))) {
-            throw ExtensionRequest.invalid(field + " must be an object of at most " + OVERRIDES_MAX + " texts or nulls");
+            throw ExtensionRequest.invalid(
+                    field + " must be an object of at most " + OVERRIDES_MAX + " texts or nulls");
         }
         Map<String, JsonNode> overrides = new LinkedHashMap<>();
         json.forEachEntry(overrides::put);
-        overrides.values()
+        overrides
+                .values()
                 .forEach(value -> ExtensionRequest.checkLength("a value of " + field, value.asText(), TEXT_CHARS_MAX));
         return overrides;
     }

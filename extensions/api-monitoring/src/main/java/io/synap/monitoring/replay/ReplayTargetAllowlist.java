@@ -58,7 +58,8 @@ final class ReplayTargetAllowlist {
         String encodedPath = PercentEncoding.encodeIllegalChars(path).replace("?", "%3F");
         checkPath(encodedPath);
         checkPath(base.getRawPath() + encodedPath);
-        return URI.create(base + encodedPath + (query.isEmpty() ? "" : "?" + PercentEncoding.encodeIllegalChars(query)));
+        return URI.create(
+                base + encodedPath + (query.isEmpty() ? "" : "?" + PercentEncoding.encodeIllegalChars(query)));
     }
 
     List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
@@ -77,7 +78,8 @@ final class ReplayTargetAllowlist {
             }
         }
         for (String variant : variants) {
-            if (!variants.contains(PercentEncoding.decode(variant)) || variant.chars().anyMatch(Character::isISOControl)) {
+            if (!variants.contains(PercentEncoding.decode(variant))
+                    || variant.chars().anyMatch(Character::isISOControl)) {
                 throw refused("the path has a control character, or is percent-encoded too often");
             }
             String normalized = normalize(variant);

@@ -102,7 +102,9 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
         if (!METHODS.matcher(method).matches()) {
             throw ExtensionRequest.invalid("method must be such as POST or POST,PUT");
         }
-        String status = ruleArguments.has(STATUS) ? ruleArguments.arguments().get("status").toString() : "";
+        String status = ruleArguments.has(STATUS)
+                ? ruleArguments.arguments().get("status").toString()
+                : "";
         status = status.replaceAll("[\" ]", "").toLowerCase(Locale.ROOT);
         if (!STATUSES.matcher(status).matches()) {
             throw ExtensionRequest.invalid("status must be such as 404, 5xx or 404,5xx");

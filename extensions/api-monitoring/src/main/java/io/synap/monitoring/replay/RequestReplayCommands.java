@@ -46,8 +46,9 @@ public final class RequestReplayCommands {
         handlers.add(HttpReplayDescriptors.LIST, this::list);
         handlers.add(
                 HttpReplayDescriptors.GET,
-                request -> ExtensionReply.of(
-                        captureStore.get(authorizedSnapshotId(request, Permission.READ)).json()));
+                request -> ExtensionReply.of(captureStore
+                        .get(authorizedSnapshotId(request, Permission.READ))
+                        .json()));
         handlers.add(HttpReplayDescriptors.DELETE, this::delete);
         handlers.add(HttpReplayDescriptors.SEND, this::send);
         handlers.add(HttpReplayDescriptors.GET_SETTINGS, request -> replyWithSettings(request.project()));

@@ -82,7 +82,8 @@ final class RequestReplayer {
         if (target.isEmpty()) {
             throw ExtensionRequest.invalid("target is missing, and the project has no default target");
         }
-        List<String> ignored = Stream.concat(policy.ignore().stream(), RequestCapturePolicy.parseIgnoredPaths(request).stream())
+        List<String> ignored = Stream.concat(
+                        policy.ignore().stream(), RequestCapturePolicy.parseIgnoredPaths(request).stream())
                 .toList();
         URI base = allowlist.checkBaseUrl(target);
         auditFields.put("target", redactor.redactField("", base.toString()));
@@ -90,7 +91,8 @@ final class RequestReplayer {
         // Learn the secrets that the caller supplied, because the response may echo them.
         HttpRedactor requestRedactor = redactor.sibling();
         requestRedactor.learnSecrets(replayRequest.headers);
-        requestRedactor.redactMessage("", Map.of(), requestRedactor.decodeBody(replayRequest.body, false, replayRequest.headers));
+        requestRedactor.redactMessage(
+                "", Map.of(), requestRedactor.decodeBody(replayRequest.body, false, replayRequest.headers));
         String query = requestRedactor.redactParameters("/query", replayRequest.query);
         String path = requestRedactor.redactPath("/path", replayRequest.path);
         auditFields.put("method", replayRequest.method);
@@ -99,7 +101,10 @@ final class RequestReplayer {
 
         long start = System.nanoTime();
         Response response = send(
-                url, replayRequest, redactor.readBytesMax(), () -> request.caller().audit("replay.started", auditFields));
+                url,
+                replayRequest,
+                redactor.readBytesMax(),
+                () -> request.caller().audit("replay.started", auditFields));
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", httpCapture.id())
                 .put("method", replayRequest.method)
@@ -109,7 +114,8 @@ final class RequestReplayer {
         auditFields.put("status", Integer.toString(response.status));
         HttpBodyText body = redactor.decodeBody(response.body.toByteArray(), response.truncated, response.headers);
         redactor.learnSecrets(response.headers);
-        RedactedHttpMessage replayed = redactor.redactInTwoPasses(() -> redactor.redactMessage("response_", response.headers, body));
+        RedactedHttpMessage replayed =
+                redactor.redactInTwoPasses(() -> redactor.redactMessage("response_", response.headers, body));
         replayed.addTo(json, "response_");
         json.set("redacted", SnakeCaseJson.tree(redactor.locations()));
         json.set("omitted", SnakeCaseJson.tree(replayRequest.omitted));
@@ -134,8 +140,8 @@ final class RequestReplayer {
             List<InetAddress> addresses = allowlist.addresses(url, await(outboundTransport.resolve(url), deadline));
             Response response = new Response(bytesMax);
             beforeSend.run();
-            CompletableFuture<?> sent =
-                    outboundTransport.send(replayRequest.method, url, addresses, replayRequest.headers, replayRequest.body, response);
+            CompletableFuture<?> sent = outboundTransport.send(
+                    replayRequest.method, url, addresses, replayRequest.headers, replayRequest.body, response);
             try {
                 var _ = await(CompletableFuture.anyOf(response.limitReached, sent), deadline);
             } finally {

@@ -123,7 +123,9 @@ final class ResponseComparison {
             return;
         }
         if (!types(before).equals(types(after))) {
-            addStructuralDifference("type_changed", path).put("recorded", types(before)).put("replayed", types(after));
+            addStructuralDifference("type_changed", path)
+                    .put("recorded", types(before))
+                    .put("replayed", types(after));
         }
         if (before.stream().anyMatch(JsonNode::isObject) && after.stream().anyMatch(JsonNode::isObject)) {
             Map<String, List<JsonNode>> fieldsBefore = fields(before);
@@ -152,11 +154,16 @@ final class ResponseComparison {
             for (String name : union(
                     before.propertyStream().map(Map.Entry::getKey),
                     after.propertyStream().map(Map.Entry::getKey))) {
-                compareValues(childPath(path, name), childPath(structuralPath, name), before.path(name), after.path(name));
+                compareValues(
+                        childPath(path, name), childPath(structuralPath, name), before.path(name), after.path(name));
             }
         } else if (before.isArray() && after.isArray()) {
             for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
-                compareValues(childPath(path, Integer.toString(i)), childPath(structuralPath, "*"), before.path(i), after.path(i));
+                compareValues(
+                        childPath(path, Integer.toString(i)),
+                        childPath(structuralPath, "*"),
+                        before.path(i),
+                        after.path(i));
             }
         } else if (!(before.getNodeType() != after.getNodeType() && structuralPaths.contains(structuralPath))
                 && !isSame(before, after)) {

@@ -97,7 +97,8 @@ final class StoredHttpCapture {
         redactor.learnSecrets(capture.headers());
         redactor.learnSecrets(capture.responseHeaders());
         Content content = redactor.redactInTwoPasses(() -> new Content(
-                redactor.redactParameters("/query", capture.query().length() > QUERY_CHARS_MAX ? "[redacted]" : capture.query()),
+                redactor.redactParameters(
+                        "/query", capture.query().length() > QUERY_CHARS_MAX ? "[redacted]" : capture.query()),
                 redactor.redactMessage("", capture.headers(), body),
                 redactor.redactMessage("response_", capture.responseHeaders(), responseBody),
                 List.of(),
@@ -111,7 +112,8 @@ final class StoredHttpCapture {
         summary.set("request_id", summary.remove("id"));
         for (String name : List.of("user", "ip")) {
             if (summary.hasNonNull(name)) {
-                summary.put(name, redactor.redactText("/" + name, summary.get(name).asText()));
+                summary.put(
+                        name, redactor.redactText("/" + name, summary.get(name).asText()));
             }
         }
         ByteArrayOutputStream data = new ByteArrayOutputStream();

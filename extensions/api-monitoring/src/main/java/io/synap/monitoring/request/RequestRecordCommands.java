@@ -75,7 +75,8 @@ public final class RequestRecordCommands {
         request.checkRange();
         long from = request.time(FROM, Long.MIN_VALUE);
         long to = request.time(TO, Long.MAX_VALUE);
-        Predicate<RequestRow> filter = LIST_SCHEMA.filter(request.arguments())
+        Predicate<RequestRow> filter = LIST_SCHEMA
+                .filter(request.arguments())
                 .and(row -> row.record.timeMillis() >= from && row.record.timeMillis() < to);
         List<String> projects = store.readableProjects(request);
         return new LogRecordPager(store, request, LogProjectRooms.REQUESTS, project -> event -> {

@@ -52,7 +52,8 @@ public final class RequestRecordDecoder {
         read(event, false, consumer);
     }
 
-    private static void read(RoomEvent<byte[]> event, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
+    private static void read(
+            RoomEvent<byte[]> event, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
         if (event.type().orElse("").equals(RequestRecordEncoder.TYPE)) {
             read(event.data().orElse(new byte[0]), includesPathsAndIds, consumer);
         }
@@ -60,8 +61,8 @@ public final class RequestRecordDecoder {
 
     static void read(byte[] bytes, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
         boolean isColumnar = ColumnBatch.isColumnar(bytes);
-        RequestRecordDecoder decoder =
-                new RequestRecordDecoder(isColumnar ? columns(bytes, includesPathsAndIds) : rows(bytes), includesPathsAndIds);
+        RequestRecordDecoder decoder = new RequestRecordDecoder(
+                isColumnar ? columns(bytes, includesPathsAndIds) : rows(bytes), includesPathsAndIds);
         for (int count = 1; decoder.columns.getFirst().hasMore(); count++) {
             decoder.previous = decoder.readRecord();
             ColumnReader.require(!isColumnar
@@ -162,7 +163,13 @@ public final class RequestRecordDecoder {
         }
         GeoLocation.Source[] sources = GeoLocation.Source.values();
         GeoLocation.Source source = sources[in.readVarintBelow(sources.length)];
-        locationDictionary.add(new GeoLocation(readDictionaryString(), readDictionaryString(), readDictionaryString(), readDegrees(), readDegrees(), source));
+        locationDictionary.add(new GeoLocation(
+                readDictionaryString(),
+                readDictionaryString(),
+                readDictionaryString(),
+                readDegrees(),
+                readDegrees(),
+                source));
         return locationDictionary.getLast();
     }
 

@@ -99,7 +99,8 @@ public final class RequestRecordEncoder {
             return rows;
         }
         List<ColumnWriter> writers = List.of(batch.columns);
-        return ColumnBatch.encode(List.of(writers.subList(0, SUMMARY_COLUMNS), writers.subList(SUMMARY_COLUMNS, COLUMNS)))
+        return ColumnBatch.encode(
+                        List.of(writers.subList(0, SUMMARY_COLUMNS), writers.subList(SUMMARY_COLUMNS, COLUMNS)))
                 .filter(data -> data.length < rows.data().length)
                 .map(batch::toEvent)
                 .orElse(rows);
@@ -163,7 +164,8 @@ public final class RequestRecordEncoder {
         RequestRecordDecoder.read(
                 out.toArray(),
                 true,
-                record -> located.add(record.geo().isKnown() ? record : record.withLocation(locator.apply(record.ip()))));
+                record ->
+                        located.add(record.geo().isKnown() ? record : record.withLocation(locator.apply(record.ip()))));
         return located;
     }
 
@@ -215,7 +217,9 @@ public final class RequestRecordEncoder {
         if (beginField(!text.equals(previousValue))) {
             int prefixLength = 0;
             int end = Math.min(text.length(), previousValue.length());
-            while (prefixLength < end && text.charAt(prefixLength) == previousValue.charAt(prefixLength) && text.charAt(prefixLength) < 0x80) {
+            while (prefixLength < end
+                    && text.charAt(prefixLength) == previousValue.charAt(prefixLength)
+                    && text.charAt(prefixLength) < 0x80) {
                 prefixLength++;
             }
             out.writeVarint(prefixLength);

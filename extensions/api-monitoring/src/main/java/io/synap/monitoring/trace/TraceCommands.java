@@ -112,7 +112,8 @@ public final class TraceCommands {
         searchState.run(
                 TraceTreeNode.Kind.REQUEST,
                 searchState.projects.stream().map(project -> new TraceRequestSearch(store, searchState, project, ids)));
-        searchState.run(TraceTreeNode.Kind.EVENT, ids.stream().map(id -> new TraceRoomSearch(store.client(), searchState, id)));
+        searchState.run(
+                TraceTreeNode.Kind.EVENT, ids.stream().map(id -> new TraceRoomSearch(store.client(), searchState, id)));
         ids.forEach(id -> jobs.get().correlated(id, searchState.caller).forEach(run -> searchState.add(node(run))));
         Deque<TraceSearchState.Scan> queueScans = new ArrayDeque<>();
         queueScans.add(new TraceQueueSearch(store.client(), searchState, ids, queueScans));

@@ -28,7 +28,11 @@ final class TraceLogSearch implements TraceSearchState.Scan {
     private final String project;
     private final Map<String, Set<String>> valuesByField;
 
-    TraceLogSearch(LogSearchIndex index, TraceSearchState searchState, String project, Map<String, Set<String>> valuesByField) {
+    TraceLogSearch(
+            LogSearchIndex index,
+            TraceSearchState searchState,
+            String project,
+            Map<String, Set<String>> valuesByField) {
         this.index = index;
         this.searchState = searchState;
         this.project = project;
@@ -60,7 +64,8 @@ final class TraceLogSearch implements TraceSearchState.Scan {
     @Override
     public boolean readNextPage() {
         try (LogIndexSearch search = index.search(
-                LogSearchCriteria.ofAny(project, searchState.fromMillis, searchState.toMillis, valuesByField), searchState.remainingTime())) {
+                LogSearchCriteria.ofAny(project, searchState.fromMillis, searchState.toMillis, valuesByField),
+                searchState.remainingTime())) {
             search.read(false, null, (record, _) -> searchState.add(node(record)));
             if (search.isPartial()) {
                 searchState.markIncomplete(TraceTreeNode.Kind.LOG, search.isTimedOut() ? "time" : "index");

@@ -28,7 +28,8 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
     private final Deque<TraceSearchState.Scan> scans;
     private Optional<String> cursor = Optional.empty();
 
-    TraceQueueSearch(SynapClient client, TraceSearchState searchState, Set<String> ids, Deque<TraceSearchState.Scan> scans) {
+    TraceQueueSearch(
+            SynapClient client, TraceSearchState searchState, Set<String> ids, Deque<TraceSearchState.Scan> scans) {
         this.queues = client.queues().blocking();
         this.searchState = searchState;
         this.ids = ids;
@@ -61,7 +62,8 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
         @Override
         public boolean readNextPage() {
             if (scansDeadLetters) {
-                DeadLetterPage page = queues.deadLetters().list(queue, DeadLetterFilter.all(), PAGE_SIZE, messageCursor);
+                DeadLetterPage page =
+                        queues.deadLetters().list(queue, DeadLetterFilter.all(), PAGE_SIZE, messageCursor);
                 return processPage(page.letters(), page.cursor());
             }
             MessagePage page = queues.messages(queue, PAGE_SIZE, messageCursor);
@@ -72,7 +74,8 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
             for (StoredMessage message : messages) {
                 String correlation = header(message, "correlationid");
                 String traceparent = header(message, "traceparent");
-                if (ids.contains(correlation) || (traceparent.length() > 35 && ids.contains(traceparent.substring(3, 35)))) {
+                if (ids.contains(correlation)
+                        || (traceparent.length() > 35 && ids.contains(traceparent.substring(3, 35)))) {
                     searchState.add(node(message).correlation(correlation).inSpan(traceparent));
                 }
             }

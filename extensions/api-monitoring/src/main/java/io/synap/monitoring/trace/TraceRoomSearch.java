@@ -59,7 +59,11 @@ final class TraceRoomSearch implements TraceSearchState.Scan {
         String type = text(event, "event");
         Map<String, Value> metadata = object(event, "metadata");
         TraceTreeNode node = new TraceTreeNode(
-                        TraceTreeNode.Kind.EVENT, eventId, eventId, number(event, "timestamp"), type.isEmpty() ? eventId : type)
+                        TraceTreeNode.Kind.EVENT,
+                        eventId,
+                        eventId,
+                        number(event, "timestamp"),
+                        type.isEmpty() ? eventId : type)
                 .correlation(correlationId)
                 .causedBy(text(metadata, "causation_id"))
                 .inSpan(text(object(event, "headers"), "traceparent"))

@@ -30,8 +30,8 @@ final class TraceTreeBuilder {
                         .thenComparing(node -> node.kind))
                 .toList();
         Map<String, List<TraceTreeNode>> nodesByName = new HashMap<>();
-        ordered.forEach(node -> node.names.forEach(
-                name -> nodesByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(node)));
+        ordered.forEach(node -> node.names.forEach(name ->
+                nodesByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(node)));
         // Link the newest nodes first, so that a cycle is broken at its oldest node.
         for (TraceTreeNode node : ordered.reversed()) {
             for (TraceTreeNode.Reference reference : node.parentReferences) {

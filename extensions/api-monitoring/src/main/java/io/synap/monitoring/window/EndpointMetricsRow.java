@@ -19,8 +19,8 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
                     EndpointMetricsRow::statistics)
             .orderedBy("trafficCount", true);
 
-    static final ListQuerySchema<EndpointMetricsRow> WINDOW_SCHEMA = RANGE_SCHEMA.time(
-                    "windowStart", EndpointMetricsRow::startMillis)
+    static final ListQuerySchema<EndpointMetricsRow> WINDOW_SCHEMA = RANGE_SCHEMA
+            .time("windowStart", EndpointMetricsRow::startMillis)
             .time("windowEnd", EndpointMetricsRow::endMillis)
             .orderedBy("windowStart", true);
 
@@ -37,7 +37,9 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
     }
 
     static ObjectNode rangeJson(long startMillis, long endMillis) {
-        return SnakeCaseJson.object().put("windowStart", formatTime(startMillis)).put("windowEnd", formatTime(endMillis));
+        return SnakeCaseJson.object()
+                .put("windowStart", formatTime(startMillis))
+                .put("windowEnd", formatTime(endMillis));
     }
 
     public ObjectNode json() {

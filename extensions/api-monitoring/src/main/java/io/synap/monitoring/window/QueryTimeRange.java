@@ -28,7 +28,8 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     /** @param defaultLengthMillis the range length if {@code startDate} is absent */
     static QueryTimeRange of(ExtensionRequest request, long nowMillis, long defaultLengthMillis) {
         long to = parseTime(request, END_DATE, nowMillis + 1);
-        long from = parseTime(request, START_DATE, Math.max(0, RollupResolution.MINUTE.ceiling(to) - defaultLengthMillis));
+        long from =
+                parseTime(request, START_DATE, Math.max(0, RollupResolution.MINUTE.ceiling(to) - defaultLengthMillis));
         if (from >= to) {
             throw ExtensionRequest.invalid("startDate must be before endDate, which is the present by default");
         }
@@ -79,11 +80,14 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     /** Widens the range to coarser window boundaries wherever retention has removed the finer windows. */
     QueryTimeRange widenToRetained(RollupQuery query, RollupResolution coarsest) {
         QueryTimeRange range = this;
-        for (RollupResolution resolution = RollupResolution.MINUTE; resolution != coarsest; resolution = resolution.coarser()) {
+        for (RollupResolution resolution = RollupResolution.MINUTE;
+                resolution != coarsest;
+                resolution = resolution.coarser()) {
             long retainedFromMillis = query.retainedFromMillis(resolution);
             RollupResolution next = resolution.coarser();
             if (range.fromMillis < retainedFromMillis) {
-                long to = next.floor(range.toMillis) < retainedFromMillis ? next.ceiling(range.toMillis) : range.toMillis;
+                long to =
+                        next.floor(range.toMillis) < retainedFromMillis ? next.ceiling(range.toMillis) : range.toMillis;
                 range = new QueryTimeRange(next.floor(range.fromMillis), to, next);
             }
         }

@@ -78,7 +78,8 @@ final class RequestAggregate {
 
     byte[] encode() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (long value : new long[] {errors, clientErrors, apdexPoints, requestBytes, responseBytes, countries.size()}) {
+        for (long value :
+                new long[] {errors, clientErrors, apdexPoints, requestBytes, responseBytes, countries.size()}) {
             Varints.put(out, value);
         }
         countries.forEach((country, count) -> {

@@ -96,8 +96,12 @@ public final class RequestMetricCommands {
     private ExtensionReply aggregate(ExtensionRequest request) {
         RollupQuery query = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
         long requestedWindowMillis = QueryTimeRange.parseWindowSize(request);
-        QueryTimeRange range =
-                range(request).widenToRetained(query, requestedWindowMillis == 0 ? RollupResolution.DAY : RollupResolution.coarsestDividing(requestedWindowMillis));
+        QueryTimeRange range = range(request)
+                .widenToRetained(
+                        query,
+                        requestedWindowMillis == 0
+                                ? RollupResolution.DAY
+                                : RollupResolution.coarsestDividing(requestedWindowMillis));
         long windowMillis = requestedWindowMillis == 0 ? defaultWindowMillis(range) : requestedWindowMillis;
         long first = range.fromMillis() / windowMillis;
         long end = Math.ceilDiv(range.toMillis(), windowMillis);
@@ -107,7 +111,11 @@ public final class RequestMetricCommands {
         }
         RollupResolution resolution = RollupResolution.coarsestDividing(windowMillis);
         Map<Long, RequestAggregate> sums = query.aggregateByGroup(
-                range.fromMillis(), range.toMillis(), resolution, (interval, _) -> interval.startMs() / windowMillis, point -> point);
+                range.fromMillis(),
+                range.toMillis(),
+                resolution,
+                (interval, _) -> interval.startMs() / windowMillis,
+                point -> point);
         ObjectNode json = SnakeCaseJson.object();
         ArrayNode data = json.putArray("data");
         RequestAggregate requestAggregate = new RequestAggregate();
@@ -116,13 +124,16 @@ public final class RequestMetricCommands {
             RequestAggregate aggregate = sums.getOrDefault(point, new RequestAggregate());
             requestAggregate.add(aggregate.encode());
             ObjectNode window = EndpointMetricsRow.rangeJson(
-                    Math.max(point * windowMillis, range.fromMillis()), Math.min((point + 1) * windowMillis, range.toMillis()));
+                    Math.max(point * windowMillis, range.fromMillis()),
+                    Math.min((point + 1) * windowMillis, range.toMillis()));
             data.add(aggregate.statistics().writeTo(window.put("endpoint", endpoint)));
         }
-        ObjectNode totalRange =
-                EndpointMetricsRow.rangeJson(range.fromMillis(), range.toMillis()).put("endpoint", endpoint);
+        ObjectNode totalRange = EndpointMetricsRow.rangeJson(range.fromMillis(), range.toMillis())
+                .put("endpoint", endpoint);
         json.set("total", requestAggregate.statistics().writeTo(totalRange));
-        range.writeTo(json.putNull("error").putObject("metadata"), range.fromMillis() < query.retainedFromMillis(resolution))
+        range.writeTo(
+                        json.putNull("error").putObject("metadata"),
+                        range.fromMillis() < query.retainedFromMillis(resolution))
                 .put("windowSize", windowMillis / 1000)
                 .put("level", resolution.text());
         return ExtensionReply.of(json);
@@ -156,7 +167,8 @@ public final class RequestMetricCommands {
                         range.toMillis(),
                         entry.getKey(),
                         entry.getValue().statistics()));
-        return withRangeMetadata(EndpointMetricsRow.RANGE_SCHEMA.query(request, rows, EndpointMetricsRow::json), range, query);
+        return withRangeMetadata(
+                EndpointMetricsRow.RANGE_SCHEMA.query(request, rows, EndpointMetricsRow::json), range, query);
     }
 
     private ExtensionReply countries(ExtensionRequest request) {
@@ -171,14 +183,16 @@ public final class RequestMetricCommands {
         ExtensionReply.Value reply = COUNTRY_FIELDS.query(
                 request.withArguments(countryArguments),
                 total.countries(),
-                entry -> countryArguments.objectNode()
+                entry -> countryArguments
+                        .objectNode()
                         .put("country", entry.getKey().isEmpty() ? null : entry.getKey())
                         .put("trafficCount", entry.getValue())
                         .put("share", RequestStatistics.rounded((double) entry.getValue() / total.count())));
         return withRangeMetadata(reply, range, query);
     }
 
-    private static ExtensionReply withRangeMetadata(ExtensionReply.Value list, QueryTimeRange range, RollupQuery query) {
+    private static ExtensionReply withRangeMetadata(
+            ExtensionReply.Value list, QueryTimeRange range, RollupQuery query) {
         range.writeTo(
                 list.metadata(),
                 query.isPartial() || range.fromMillis() < query.retainedFromMillis(RollupResolution.DAY));

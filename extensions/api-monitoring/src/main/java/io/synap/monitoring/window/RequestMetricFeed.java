@@ -74,7 +74,8 @@ public final class RequestMetricFeed {
             PendingWindow pending = pendingWindows.remove();
             RollupInterval interval = pending.interval();
             RollupStore rollupStore = new RollupStore(store, pending.project());
-            rollupStore.windows(
+            rollupStore
+                    .windows(
                             rollupStore.snapshot(open -> open.span().equals(interval)),
                             RollupResolution.MINUTE,
                             interval.startMs(),
@@ -111,7 +112,8 @@ public final class RequestMetricFeed {
                         .filter(open -> open.span().level() == RollupResolution.MINUTE)
                         .filter(open ->
                                 open.commit() > previous.commit() && open.span().startMs() >= earliestStartMillis)
-                        .forEach(open -> pendingWindows.add(new PendingWindow(project, open.span(), previous.commit(), "")));
+                        .forEach(open ->
+                                pendingWindows.add(new PendingWindow(project, open.span(), previous.commit(), "")));
             }
         });
     }

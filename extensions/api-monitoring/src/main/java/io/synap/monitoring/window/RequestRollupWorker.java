@@ -101,7 +101,8 @@ public final class RequestRollupWorker {
 
     private synchronized void subscribe() {
         if (started
-                && (subscription == null || subscription.ended().toCompletableFuture().isDone())) {
+                && (subscription == null
+                        || subscription.ended().toCompletableFuture().isDone())) {
             // Subscribing is asynchronous, so schedule a scan to cover missed messages.
             roundsUntilScan.set(2);
             subscription = Live.forEach(store.client().pubsub().subscribe(RequestRecordStore.CHANNEL), item -> {
@@ -123,7 +124,8 @@ public final class RequestRollupWorker {
         if (executor == null) {
             ScheduledExecutorService roundExecutor = new ScheduledThreadPoolExecutor(
                     1, Thread.ofPlatform().name("synap-logs-windows").daemon().factory());
-            var _ = roundExecutor.scheduleWithFixedDelay(() -> runRound(roundExecutor), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = roundExecutor.scheduleWithFixedDelay(
+                    () -> runRound(roundExecutor), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             executor = roundExecutor;
         }
     }

@@ -50,13 +50,15 @@ public record RequestStatistics(
             Map.entry("requestSize", RequestStatistics::requestBytes),
             Map.entry("responseSize", RequestStatistics::responseBytes));
 
-    static <T> ListQuerySchema<T> addFields(ListQuerySchema<T> baseSchema, Function<T, RequestStatistics> statisticsOf) {
+    static <T> ListQuerySchema<T> addFields(
+            ListQuerySchema<T> baseSchema, Function<T, RequestStatistics> statisticsOf) {
         ListQuerySchema<T> schema = baseSchema;
         for (var field : INTEGERS) {
             schema = schema.integer(field.getKey(), statisticsOf.andThen(field.getValue()));
         }
         for (var field : DECIMALS) {
-            schema = schema.decimal(field.getKey(), row -> rounded(field.getValue().applyAsDouble(statisticsOf.apply(row))));
+            schema = schema.decimal(
+                    field.getKey(), row -> rounded(field.getValue().applyAsDouble(statisticsOf.apply(row))));
         }
         return schema;
     }

@@ -29,7 +29,9 @@ record RollupCheckpoint(
     /** Returns a copy with relative window offsets resolved against the checkpoint's own offset. */
     RollupCheckpoint withAbsoluteOffsets(long checkpointOffset) {
         List<Open> resolved = open.stream()
-                .map(window -> window.offset < 0 ? new Open(window.span, window.commit, checkpointOffset + window.offset) : window)
+                .map(window -> window.offset < 0
+                        ? new Open(window.span, window.commit, checkpointOffset + window.offset)
+                        : window)
                 .toList();
         return new RollupCheckpoint(commit, epoch, offset, closedMs, sealedMs, resolved, counts);
     }

@@ -14,14 +14,11 @@ public final class RollupCounters implements ExtensionMetrics {
 
     @Override
     public void collect(MetricScrapeSink sink) {
-        sink.counter(
-                "monitor_window_records_total",
-                "Request records read by the rollup, by result.",
-                points -> {
-                    points.add(aggregated, "result", "folded");
-                    points.add(late, "result", "late");
-                    points.add(future, "result", "future");
-                });
+        sink.counter("monitor_window_records_total", "Request records read by the rollup, by result.", points -> {
+            points.add(aggregated, "result", "folded");
+            points.add(late, "result", "late");
+            points.add(future, "result", "future");
+        });
         sink.counter(
                 "monitor_window_lost_batches_total",
                 "Batches of records that were removed before they were aggregated.",

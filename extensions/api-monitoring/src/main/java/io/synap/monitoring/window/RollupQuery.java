@@ -99,7 +99,12 @@ public final class RollupQuery {
     public <G> Map<G, RequestStatistics> statistics(
             long fromMillis, long toMillis, Function<EndpointKey, G> groupOf, G overflowGroup) {
         Map<G, RequestStatistics> statistics = new LinkedHashMap<>();
-        aggregateByGroup(fromMillis, toMillis, RollupResolution.DAY, (_, endpoint) -> groupOf.apply(endpoint), _ -> overflowGroup)
+        aggregateByGroup(
+                        fromMillis,
+                        toMillis,
+                        RollupResolution.DAY,
+                        (_, endpoint) -> groupOf.apply(endpoint),
+                        _ -> overflowGroup)
                 .forEach((key, aggregate) -> statistics.put(key, aggregate.statistics()));
         return statistics;
     }
@@ -174,12 +179,17 @@ public final class RollupQuery {
 
     /** Returns the newest rows that match the filter. The projects share {@code rowsMax} equally. */
     List<EndpointMetricsRow> rows(
-            RollupResolution resolution, long fromMillis, long toMillis, Predicate<EndpointMetricsRow> rowFilter, int rowsMax) {
+            RollupResolution resolution,
+            long fromMillis,
+            long toMillis,
+            Predicate<EndpointMetricsRow> rowFilter,
+            int rowsMax) {
         List<EndpointMetricsRow> rows = new ArrayList<>();
         for (int i = 0; i < projects.size(); i++) {
             RollupStore rollupStore = new RollupStore(store, projects.get(i));
             int end = rows.size() + (rowsMax - rows.size()) / (projects.size() - i);
-            isPartial |= rollupStore.windows(snapshot(rollupStore, fromMillis, toMillis), resolution, fromMillis, toMillis)
+            isPartial |= rollupStore
+                    .windows(snapshot(rollupStore, fromMillis, toMillis), resolution, fromMillis, toMillis)
                     .flatMap(window -> series(window).map(series -> EndpointMetricsRow.of(window.interval(), series)))
                     .filter(rowFilter)
                     .anyMatch(row -> rows.size() == end || !rows.add(row));

@@ -99,7 +99,10 @@ final class RollupStore {
                         SnakeCaseJson.read(last.value(), RollupCheckpoint.class).withAbsoluteOffsets(last.offset());
                 return new Snapshot(
                         checkpoint,
-                        checkpoint.open().stream().filter(filter).map(this::read).toList());
+                        checkpoint.open().stream()
+                                .filter(filter)
+                                .map(this::read)
+                                .toList());
             } catch (SynapClientException e) {
                 if (!e.is(ErrorCode.EVENT_NOT_FOUND) && !e.is(ErrorCode.ROOM_NOT_FOUND)) {
                     throw e;
@@ -126,7 +129,8 @@ final class RollupStore {
         }
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (RollupWindow window : changed) {
-            String key = window.interval().level().text() + "/" + window.interval().startMs();
+            String key =
+                    window.interval().level().text() + "/" + window.interval().startMs();
             events.add(NewEvent.of(window.encode()).type("window").key(key));
         }
         events.add(CompactedTable.row(CHECKPOINT_TYPE, next).type(CHECKPOINT_TYPE));
@@ -159,9 +163,12 @@ final class RollupStore {
         ensureRoom(resolution, settings);
         NewEvent<byte[]> event = NewEvent.of(window.encode())
                 .type("window")
-                .field(PREVIOUS_END_FIELD, Long.toString(endMillis(resolution, room(resolution).info())))
+                .field(
+                        PREVIOUS_END_FIELD,
+                        Long.toString(endMillis(resolution, room(resolution).info())))
                 .streamId(window.interval().startMs() + "-1");
-        StorageCalls.runIgnoring(ErrorCode.EVENT_ID_TOO_SMALL, () -> room(resolution).publish(event));
+        StorageCalls.runIgnoring(
+                ErrorCode.EVENT_ID_TOO_SMALL, () -> room(resolution).publish(event));
     }
 
     private static long endMillis(RollupResolution resolution, RoomInfo room) {
@@ -208,7 +215,10 @@ final class RollupStore {
             if (window.interval().level().compareTo(resolution) <= 0
                     && interval.startMs() >= fromMillis
                     && interval.startMs() < toMillis) {
-                window.series().forEach(open.computeIfAbsent(interval.startMs(), _ -> new RollupWindow(project, interval))::add);
+                window.series()
+                        .forEach(
+                                open.computeIfAbsent(interval.startMs(), _ -> new RollupWindow(project, interval))
+                                        ::add);
             }
         }
         // Skip windows sealed after the snapshot, which already contains them as open windows.
@@ -225,7 +235,8 @@ final class RollupStore {
                         page -> readPageBefore(resolution, startMillis(page.getLast())))
                 .flatMap(List::stream)
                 .filter(event -> startMillis(event) >= fromMillis)
-                .map(event -> RollupWindow.decode(project, new RollupInterval(resolution, startMillis(event)), event.value()));
+                .map(event -> RollupWindow.decode(
+                        project, new RollupInterval(resolution, startMillis(event)), event.value()));
     }
 
     private List<RoomEvent<byte[]>> readPageBefore(RollupResolution resolution, long millis) {

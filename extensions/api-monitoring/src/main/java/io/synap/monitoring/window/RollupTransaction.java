@@ -80,7 +80,11 @@ final class RollupTransaction {
 
     /** @param watermarkMillis see {@link RollupWatermark} */
     RollupTransaction(
-            LogProjectStore store, RollupSettings settings, RollupCounters counters, String project, long watermarkMillis) {
+            LogProjectStore store,
+            RollupSettings settings,
+            RollupCounters counters,
+            String project,
+            long watermarkMillis) {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
@@ -96,26 +100,34 @@ final class RollupTransaction {
 
     Outcome run() {
         Stream.of(RollupResolution.values()).forEach(this::seal);
-        OptionalLong backlogStartMillis = rollupStore.requestRoomInfo().map(this::aggregateBatches).orElse(OptionalLong.empty());
+        OptionalLong backlogStartMillis =
+                rollupStore.requestRoomInfo().map(this::aggregateBatches).orElse(OptionalLong.empty());
         aggregatesByMinute.forEach((start, series) -> {
             RollupWindow window = windowForUpdate(new RollupInterval(RollupResolution.MINUTE, start));
-            series.forEach((endpoint, aggregate) -> window.add(new RollupWindow.Series(endpoint, commitNumber(), aggregate)));
+            series.forEach(
+                    (endpoint, aggregate) -> window.add(new RollupWindow.Series(endpoint, commitNumber(), aggregate)));
             series.clear();
             applyLimits(window);
         });
-        LongSummaryStatistics windowEnds = openIntervals().mapToLong(RollupInterval::endMs).summaryStatistics();
+        LongSummaryStatistics windowEnds =
+                openIntervals().mapToLong(RollupInterval::endMs).summaryStatistics();
         // Cap at the end of the last open window, to limit the effect of a temporary clock jump.
         long closedMillis = Math.max(
                 previous.closedMs(),
                 Math.min(
-                        RollupResolution.MINUTE.floor(Math.min(backlogStartMillis.orElse(watermarkMillis), watermarkMillis) - graceMillis),
+                        RollupResolution.MINUTE.floor(
+                                Math.min(backlogStartMillis.orElse(watermarkMillis), watermarkMillis) - graceMillis),
                         windowEnds.getMax()));
         boolean closesWindow = windowEnds.getMin() <= closedMillis;
         if (closesWindow || sealedWindows > 0 || offset != previous.offset()) {
             commit(closedMillis);
         }
         long due = windowEnds.getCount() == 0 ? Long.MAX_VALUE : windowEnds.getMin() + graceMillis;
-        return new Outcome(aggregatedRecords, sealedWindows, backlogStartMillis.isPresent(), closesWindow || backlogStartMillis.isPresent() ? 0 : due);
+        return new Outcome(
+                aggregatedRecords,
+                sealedWindows,
+                backlogStartMillis.isPresent(),
+                closesWindow || backlogStartMillis.isPresent() ? 0 : due);
     }
 
     /** The number of this commit. */
@@ -142,7 +154,8 @@ final class RollupTransaction {
     }
 
     private void seal(RollupResolution resolution) {
-        List<RollupInterval> due = openIntervals().filter(interval -> interval.level() == resolution && interval.endMs() <= previous.closedMs())
+        List<RollupInterval> due = openIntervals()
+                .filter(interval -> interval.level() == resolution && interval.endMs() <= previous.closedMs())
                 .sorted(Comparator.comparingLong(RollupInterval::startMs))
                 .toList();
         for (RollupInterval interval : due) {
@@ -221,8 +234,8 @@ final class RollupTransaction {
     }
 
     private void add(HttpRequestRecord record) {
-        Map<EndpointKey, RequestAggregate> series =
-                aggregatesByMinute.computeIfAbsent(RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
+        Map<EndpointKey, RequestAggregate> series = aggregatesByMinute.computeIfAbsent(
+                RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
         EndpointKey endpoint = new EndpointKey(project, record.service(), record.method(), record.endpoint());
         RequestAggregate aggregate = series.computeIfAbsent(endpoint, _ -> new RequestAggregate());
         heapBytes -= aggregate.count() == 0 ? -2L * record.endpoint().length() : aggregate.heapBytes();
@@ -237,8 +250,8 @@ final class RollupTransaction {
         for (RollupInterval interval : changed.keySet()) {
             open.add(new RollupCheckpoint.Open(interval, commitNumber(), -distance--));
         }
-        RollupCheckpoint.Counts counts =
-                previous.counts().plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords, futureRecords, lostBatches));
+        RollupCheckpoint.Counts counts = previous.counts()
+                .plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords, futureRecords, lostBatches));
         rollupStore.commit(
                 previous,
                 changed.values(),

@@ -39,7 +39,8 @@ final class RollupWatermark {
     synchronized long millis() {
         long elapsed = monotonicMillis();
         long expected = elapsed + clockOffsetMillis;
-        boolean isUnconfirmedJump = clock.millis() - expected > JUMP_MILLIS_MIN && elapsed - lastSyncMillis < JUMP_CONFIRMATION_MILLIS;
+        boolean isUnconfirmedJump =
+                clock.millis() - expected > JUMP_MILLIS_MIN && elapsed - lastSyncMillis < JUMP_CONFIRMATION_MILLIS;
         return isUnconfirmedJump ? expected : syncToClock();
     }
 }

@@ -30,7 +30,8 @@ public final class ExtensionDescriptorFactory {
      * any other project.
      */
     public static CommandGroup newGroup() {
-        return new CommandGroup(CommandFamily.LOGS).withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
+        return new CommandGroup(CommandFamily.LOGS)
+                .withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
     }
 
     /** Returns a view of the group whose commands require a {@code project} argument. */
@@ -51,7 +52,8 @@ public final class ExtensionDescriptorFactory {
 
     /** Returns a view of the group for server-wide admin commands. {@code access} is READONLY or WRITE. */
     public static CommandGroup onServer(CommandGroup group, RedisCommandFlag access) {
-        return group.withDefaults(command -> command.inDomain(PermissionDomain.ADMIN).flagged(access));
+        return group.withDefaults(
+                command -> command.inDomain(PermissionDomain.ADMIN).flagged(access));
     }
 
     /** Adds a route and its alias paths, each at the top level and under {@link #PROJECT_PATH}. */

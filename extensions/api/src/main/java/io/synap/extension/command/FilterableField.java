@@ -80,8 +80,8 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
             case "lte" -> comparison(singleValue(argument), order -> order <= 0);
             case "isnull", "isnotnull" -> {
                 String expected = singleValue(argument);
-                boolean isNull =
-                        (expected.isEmpty() || parseBoolean(name + "__" + operator, expected)) == operator.equals("isnull");
+                boolean isNull = (expected.isEmpty() || parseBoolean(name + "__" + operator, expected))
+                        == operator.equals("isnull");
                 yield row -> text(row).isEmpty() == isNull;
             }
             case "like", "ilike", "startswith", "endswith" -> textFilter(operator, singleValue(argument));

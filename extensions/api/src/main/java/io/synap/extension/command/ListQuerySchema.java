@@ -141,7 +141,8 @@ public final class ListQuerySchema<T> {
 
     /** Sets the default sort order. */
     public ListQuerySchema<T> orderedBy(String name, boolean descending) {
-        return new ListQuerySchema<>(id, fields, searchFields, new Order(field(name).name(), descending), attributes);
+        return new ListQuerySchema<>(
+                id, fields, searchFields, new Order(field(name).name(), descending), attributes);
     }
 
     private ListQuerySchema<T> with(FilterableField<T> field) {
@@ -235,9 +236,11 @@ public final class ListQuerySchema<T> {
         Predicate<T> filter = filter(request.arguments());
         FilterableField<T> sortField = field(request.text(ORDER_BY, order.field()));
         Order requestedOrder = new Order(
-                sortField.name(), isDescending(request, order.descending() && sortField.name().equals(order.field())));
+                sortField.name(),
+                isDescending(request, order.descending() && sortField.name().equals(order.field())));
         Comparator<SortPosition> ascending = (one, other) -> FilterableField.compare(one.key(), other.key());
-        Comparator<SortPosition> comparator = (requestedOrder.descending() ? ascending.reversed() : ascending).thenComparing(SortPosition::id);
+        Comparator<SortPosition> comparator =
+                (requestedOrder.descending() ? ascending.reversed() : ascending).thenComparing(SortPosition::id);
         SortPosition after = request.has(CURSOR) ? decodeCursor(request, requestedOrder) : null;
         int offset = offset(request);
         int limit = limit(request);
@@ -269,7 +272,9 @@ public final class ListQuerySchema<T> {
                 request,
                 page.stream().map(row -> view.apply(row.value())).toList(),
                 (long) matchingIds.size(),
-                topRows.size() > offset + limit ? encodeCursor(requestedOrder, page.getLast().position()) : null);
+                topRows.size() > offset + limit
+                        ? encodeCursor(requestedOrder, page.getLast().position())
+                        : null);
         if (request.flag(ROW_CURSORS)) {
             ArrayNode cursors = reply.json().withArray("/metadata/" + ROW_CURSORS.name());
             page.forEach(row -> cursors.add(encodeCursor(requestedOrder, row.position())));

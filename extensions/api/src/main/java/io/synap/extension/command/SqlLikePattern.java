@@ -52,11 +52,14 @@ final class SqlLikePattern implements Predicate<String> {
         for (int index = 0; index < text.length(); ) {
             int codePoint = text.codePointAt(index);
             index += Character.charCount(codePoint);
-            long[] mask = codePoint < asciiMasks.length ? asciiMasks[codePoint] : literalMasks.getOrDefault(codePoint, underscoreMask);
+            long[] mask = codePoint < asciiMasks.length
+                    ? asciiMasks[codePoint]
+                    : literalMasks.getOrDefault(codePoint, underscoreMask);
             long carry = 0;
             for (int word = 0; word < state.length; word++) {
                 long before = state[word];
-                state[word] = ((before << 1 | carry) & (mask[word] | underscoreMask[word])) | (before & percentMask[word]);
+                state[word] =
+                        ((before << 1 | carry) & (mask[word] | underscoreMask[word])) | (before & percentMask[word]);
                 carry = before >>> (Long.SIZE - 1);
             }
         }

@@ -19,8 +19,8 @@ public final class AllowedHosts {
     private static final int PORT_MAX = 65_535;
 
     /** IANA special-purpose address ranges, excluding private IPv4 networks, plus Azure's platform address. */
-    private static final List<Range> SPECIAL_RANGES =
-            Range.parseAll("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
+    private static final List<Range> SPECIAL_RANGES = Range.parseAll(
+            "0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
                     // All IPv6 addresses outside global unicast (2000::/3), plus the ranges that embed IPv4 addresses.
                     + " ::/3 4000::/2 8000::/1 2001::/23 2002::/16");
 

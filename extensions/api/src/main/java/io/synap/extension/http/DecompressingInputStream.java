@@ -125,7 +125,9 @@ public final class DecompressingInputStream extends InputStream {
     }
 
     private void endMember() throws IOException {
-        if (isGzip && (readLittleEndian(4) != checksum.getValue() || readLittleEndian(4) != (inflater.getBytesWritten() & 0xffffffffL))) {
+        if (isGzip
+                && (readLittleEndian(4) != checksum.getValue()
+                        || readLittleEndian(4) != (inflater.getBytesWritten() & 0xffffffffL))) {
             throw new ZipException("a gzip member has a wrong checksum or size");
         }
         while (hasInput()) {

@@ -24,7 +24,12 @@ public interface HttpAndMailTransport {
      * after the last response chunk. Cancelling it closes the connection.
      */
     CompletableFuture<?> send(
-            String method, URI url, List<InetAddress> addresses, Map<String, String> headers, byte[] body, Receiver receiver);
+            String method,
+            URI url,
+            List<InetAddress> addresses,
+            Map<String, String> headers,
+            byte[] body,
+            Receiver receiver);
 
     /**
      * Sends a plain-text email. The future yields the accepted recipients, or fails with {@link DeliveryException} if

@@ -72,7 +72,8 @@ public final class WebhookClient {
      * @param timeout applies separately to DNS resolution and to the response
      * @throws SynapException if the host or its address is not allowed
      */
-    public WebhookResponse send(URI url, Map<String, String> headers, byte[] body, List<String> secrets, Duration timeout)
+    public WebhookResponse send(
+            URI url, Map<String, String> headers, byte[] body, List<String> secrets, Duration timeout)
             throws IOException, InterruptedException {
         check(url);
         List<InetAddress> addresses = hosts.allowedAddresses(url, await(outboundTransport.resolve(url), timeout));

@@ -17,7 +17,9 @@ public final class InvisibleCharacterFilter {
 
     /** Removes ANSI color codes and control, bidirectional and zero-width characters. Normalizes line endings to LF. */
     public static String strip(String text) {
-        if (text.chars().allMatch(character -> (character >= ' ' && character <= '~') || character == '\n' || character == '\t')) {
+        if (text.chars()
+                .allMatch(character ->
+                        (character >= ' ' && character <= '~') || character == '\n' || character == '\t')) {
             return text;
         }
         String lines = LINE_END.matcher(COLOUR.matcher(text).replaceAll("")).replaceAll("\n");

@@ -52,7 +52,8 @@ public final class SecretFieldFinder {
 
     /** Whether a field with this name holds a secret, and does not only describe one. */
     public static boolean isSecret(String name) {
-        return SecretFieldNames.isSecret(name) && !DESCRIPTIVE_SUFFIX.matcher(name).find();
+        return SecretFieldNames.isSecret(name)
+                && !DESCRIPTIVE_SUFFIX.matcher(name).find();
     }
 
     /** Whether the value of a field with a secret name must be replaced. */
@@ -87,7 +88,8 @@ public final class SecretFieldFinder {
     }
 
     private static boolean isNameChar(char character) {
-        return character < 0x80 && (Character.isLetterOrDigit(character) || character == '_' || character == '.' || character == '-');
+        return character < 0x80
+                && (Character.isLetterOrDigit(character) || character == '_' || character == '.' || character == '-');
     }
 
     /** A cheap prefilter that skips the field regex for most words. */
@@ -131,7 +133,8 @@ public final class SecretFieldFinder {
             end = indexOfAny(text, start, "<");
         } else if (first == '{' || first == '[') {
             end = wordEnd(text, bracketEnd(text, start));
-        } else if (WHOLE_LINE_HEADER.matcher(field.group(1)).find() && field.group(2).contains(":")) {
+        } else if (WHOLE_LINE_HEADER.matcher(field.group(1)).find()
+                && field.group(2).contains(":")) {
             boolean isQuoted = field.start() > 0 && "\"'".indexOf(text.charAt(field.start() - 1)) >= 0;
             end = indexOfAny(text, start, isQuoted ? "\n" + text.charAt(field.start() - 1) : "\n");
         } else {
@@ -160,7 +163,8 @@ public final class SecretFieldFinder {
         do {
             char character = text.charAt(position);
             depth += character == '{' || character == '[' ? 1 : character == '}' || character == ']' ? -1 : 0;
-            position = 1 + (character == '"' && text.charAt(position - 1) != '\\' ? quoteEnd(text, position, 0) : position);
+            position = 1
+                    + (character == '"' && text.charAt(position - 1) != '\\' ? quoteEnd(text, position, 0) : position);
         } while (depth > 0 && position < text.length());
         return Math.min(position, text.length());
     }

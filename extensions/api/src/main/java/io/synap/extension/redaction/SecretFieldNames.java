@@ -46,7 +46,8 @@ public final class SecretFieldNames {
      * {@code DB_PASSWORD}.
      */
     public static boolean isSecret(String name) {
-        String normalized = name.replace("-", "").replace("_", "").replace(".", "").toLowerCase(Locale.ROOT);
+        String normalized =
+                name.replace("-", "").replace("_", "").replace(".", "").toLowerCase(Locale.ROOT);
         for (String part : SUBSTRINGS) {
             if (normalized.contains(part)) {
                 return true;

@@ -135,7 +135,8 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
     }
 
     private static SensitiveValuePattern prefixedKey(String prefixes, String rest) {
-        return secret(prefixes.toLowerCase(Locale.ROOT), WORD_START + "(?:" + prefixes.replace(".", "\\.") + ")" + rest);
+        return secret(
+                prefixes.toLowerCase(Locale.ROOT), WORD_START + "(?:" + prefixes.replace(".", "\\.") + ")" + rest);
     }
 
     /**
@@ -155,7 +156,8 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
             colons = character == ':' ? colons + 1 : HexFormat.isHexDigit(character) ? colons : 0;
             isLong |= base64 == 64;
             hasColons |= colons == 7;
-            charClasses[i] = character >= '0' && character <= '9' ? 'D' : character >= 'A' && character <= 'Z' ? 'U' : character;
+            charClasses[i] =
+                    character >= '0' && character <= '9' ? 'D' : character >= 'A' && character <= 'Z' ? 'U' : character;
         }
         return text.toLowerCase(Locale.ROOT) + "\n" + String.valueOf(charClasses) + (isLong ? "LONG" : "")
                 + (hasColons ? "COLONS" : "");

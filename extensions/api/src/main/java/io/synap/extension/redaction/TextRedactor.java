@@ -105,7 +105,8 @@ public final class TextRedactor {
 
     /** Redacts a value whose field name is stored separately, such as a log attribute. */
     public String apply(String name, String value) {
-        return redactField(InvisibleCharacterFilter.strip(name), TextNode.valueOf(value)).asText();
+        return redactField(InvisibleCharacterFilter.strip(name), TextNode.valueOf(value))
+                .asText();
     }
 
     /** The number of distinct redacted values, by kind. */
@@ -184,6 +185,7 @@ public final class TextRedactor {
             countsByKind.putIfAbsent(kind, 0);
             return "[" + kind + "]";
         }
-        return placeholders.computeIfAbsent(key, _ -> "[" + kind + "-" + countsByKind.merge(kind, 1, Integer::sum) + "]");
+        return placeholders.computeIfAbsent(
+                key, _ -> "[" + kind + "-" + countsByKind.merge(kind, 1, Integer::sum) + "]");
     }
 }

@@ -95,9 +95,11 @@ public record AiSettings(
                         + ", or declare it in logs.ai.providers");
             }
             // Gemini model names are restricted, because they become part of the URL path.
-            String modelRegex = chosenProvider.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
+            String modelRegex =
+                    chosenProvider.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
             if (!chosenProvider.get().modelOf(choice).matches(modelRegex)) {
-                return Optional.of("the model is missing or is no name of a model; write " + chosenProvider.get() + ":MODEL");
+                return Optional.of(
+                        "the model is missing or is no name of a model; write " + chosenProvider.get() + ":MODEL");
             }
         }
         return Optional.empty();

@@ -91,7 +91,8 @@ public final class BoundedRegexCompiler {
         Pattern pattern = compile(regex);
         Predicate<String> regexMatch = text -> matcher(pattern, text).find();
         // A fast path for the case-insensitive literal searches that Grafana sends.
-        List<String> folded = regex.startsWith("(?i)") && isAscii(regex) ? literalAlternatives(regex.substring(4)) : List.of();
+        List<String> folded =
+                regex.startsWith("(?i)") && isAscii(regex) ? literalAlternatives(regex.substring(4)) : List.of();
         if (folded.size() == 1) {
             String literal = folded.getFirst().toLowerCase(Locale.ROOT);
             return text -> isAscii(text) ? text.toLowerCase(Locale.ROOT).contains(literal) : regexMatch.test(text);
@@ -112,7 +113,9 @@ public final class BoundedRegexCompiler {
             if (character == '|') {
                 literals.add(literal.toString());
                 literal.setLength(0);
-            } else if (character == '\\' && index < regex.length() && (METACHARACTERS + "-/").indexOf(regex.charAt(index)) >= 0) {
+            } else if (character == '\\'
+                    && index < regex.length()
+                    && (METACHARACTERS + "-/").indexOf(regex.charAt(index)) >= 0) {
                 literal.append(regex.charAt(index++));
             } else if (METACHARACTERS.indexOf(character) >= 0) {
                 return List.of();

@@ -46,7 +46,8 @@ public final class HtmlBuilder {
                 case '>' -> safe.append("&gt;");
                 case '"' -> safe.append("&quot;");
                 case '\n', '\r', '\t' -> safe.append(character);
-                default -> safe.append(Character.isISOControl(character) || isBidiControl(character) ? '\uFFFD' : character);
+                default ->
+                    safe.append(Character.isISOControl(character) || isBidiControl(character) ? '\uFFFD' : character);
             }
         }
         return safe.toString();

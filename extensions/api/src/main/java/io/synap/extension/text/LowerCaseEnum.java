@@ -14,7 +14,9 @@ public interface LowerCaseEnum {
     }
 
     static <E extends LowerCaseEnum> Optional<E> find(E[] values, String text) {
-        return Stream.of(values).filter(constant -> constant.text().equals(text)).findFirst();
+        return Stream.of(values)
+                .filter(constant -> constant.text().equals(text))
+                .findFirst();
     }
 
     static List<String> texts(LowerCaseEnum[] values) {

@@ -70,19 +70,22 @@ final class RegexComplexityCheck {
         while (index < regex.length() && size <= SIZE_MAX) {
             char character = regex.charAt(index);
             int end = itemEnd(regex, index);
-            long added = "()|*+?^$".indexOf(character) >= 0 || regex.startsWith("\\b", index) || regex.startsWith("\\B", index)
+            long added = "()|*+?^$".indexOf(character) >= 0
+                            || regex.startsWith("\\b", index)
+                            || regex.startsWith("\\B", index)
                     ? OPERATOR_SIZE
                     : 1;
             long unicodeClassesSize = UNICODE_CLASS_SIZE
                     * (regex.substring(index, Math.min(end, regex.length())).split("\\\\[pP]", -1).length - 1L);
             added += unicodeClassesSize;
-            var repetition =
-                    REPETITION.matcher(character == '{' ? regex.substring(index, Math.min(regex.length(), index + 22)) : "");
+            var repetition = REPETITION.matcher(
+                    character == '{' ? regex.substring(index, Math.min(regex.length(), index + 22)) : "");
             if (repetition.lookingAt()) {
                 long repeatMin = Long.parseLong(repetition.group(1));
                 String upper = repetition.group(3);
-                long repeatMax =
-                        upper == null ? repeatMin : upper.isEmpty() ? repeatMin + 1 : Math.max(repeatMin, Long.parseLong(upper));
+                long repeatMax = upper == null
+                        ? repeatMin
+                        : upper.isEmpty() ? repeatMin + 1 : Math.max(repeatMin, Long.parseLong(upper));
                 added = operandSize * Math.max(0, repeatMax - 1) + (repeatMax - repeatMin) * OPERATOR_SIZE;
                 operandSize += added;
                 end = index + repetition.end();

@@ -64,8 +64,9 @@ public final class LlmTokenEstimator {
     private static int runIndex(String text, int index, int previousRunIndex) {
         char current = text.charAt(index);
         char previous = index == 0 ? 0 : text.charAt(index - 1);
-        boolean continuesRun =
-                isDigit(current) ? isDigit(previous) : isUpper(previous) ? isLetter(current) : isLower(previous) && isLower(current);
+        boolean continuesRun = isDigit(current)
+                ? isDigit(previous)
+                : isUpper(previous) ? isLetter(current) : isLower(previous) && isLower(current);
         return continuesRun ? previousRunIndex + 1 : 0;
     }
 
@@ -84,11 +85,13 @@ public final class LlmTokenEstimator {
             return !isCommon ? 8 : runIndex >= WORD_CHARS_MAX || isUpper(current) ? 5 : 2;
         }
         if (current < 0x80) {
-            boolean isJsonPunctuation = current == '"' ? ":,{[".indexOf(previous) >= 0 : previous == '"' && ":,}]".indexOf(current) >= 0;
+            boolean isJsonPunctuation =
+                    current == '"' ? ":,{[".indexOf(previous) >= 0 : previous == '"' && ":,}]".indexOf(current) >= 0;
             return isJsonPunctuation ? 1 : current == ' ' && previous == ' ' ? 3 : TOKEN_COST;
         }
         // Assume one token per UTF-8 byte, except for lower-case Cyrillic letters, which have their own tokens.
-        return TOKEN_COST * (current >= 0x430 && current < 0x450 ? 1 : current < 0x800 || Character.isSurrogate(current) ? 2 : 3);
+        return TOKEN_COST
+                * (current >= 0x430 && current < 0x450 ? 1 : current < 0x800 || Character.isSurrogate(current) ? 2 : 3);
     }
 
     private static boolean isDigit(char current) {

@@ -114,7 +114,8 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                 rows(result),
                 tier,
                 tier.tokensMax(),
-                includedRows -> includedRows == 0 || includedRows == cursors.size() ? next : cursors.get(includedRows - 1));
+                includedRows ->
+                        includedRows == 0 || includedRows == cursors.size() ? next : cursors.get(includedRows - 1));
         if (next != null) {
             // The omitted count would cover only this page.
             page.json.remove("omitted");
@@ -165,9 +166,11 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                 .filter(Objects::nonNull)
                 .max(Comparator.comparingInt(LlmTokenEstimator::count))
                 .orElse(null);
-        ObjectNode emptyEnvelope = envelope(head.objectNode(), rows, longestCursor, tier).setAll(serverMembers);
+        ObjectNode emptyEnvelope =
+                envelope(head.objectNode(), rows, longestCursor, tier).setAll(serverMembers);
         int remainingTokens = budget - LlmTokenEstimator.count(emptyEnvelope.toString()) - SPARE_TOKENS;
-        ObjectNode data = (ObjectNode) shrinkToFit(head, tier, rows.isEmpty() ? remainingTokens : remainingTokens * 2 / 3, head.size());
+        ObjectNode data = (ObjectNode)
+                shrinkToFit(head, tier, rows.isEmpty() ? remainingTokens : remainingTokens * 2 / 3, head.size());
         remainingTokens -= LlmTokenEstimator.count(data.toString());
         int includedRows = 0;
         for (Row row : rows) {
@@ -183,7 +186,9 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
         ObjectNode json = envelope(data, rows.subList(includedRows, rows.size()), cursors.apply(includedRows), tier)
                 .setAll(serverMembers);
         return new TokenBudget(
-                json.put("tokens", LlmTokenEstimator.count(json.toString())), includedRows, includedRows == rows.size());
+                json.put("tokens", LlmTokenEstimator.count(json.toString())),
+                includedRows,
+                includedRows == rows.size());
     }
 
     private static ObjectNode envelope(
@@ -211,7 +216,8 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
     private static JsonNode shrinkToFit(JsonNode value, OutputDetailLevel tier, int tokensMax, int membersMin) {
         int members = 2 * tier.rowsMax();
         for (int text = tier.textTokensMax(); ; text = text * 2 / 3, members = members * 3 / 4) {
-            JsonNode truncated = truncate(value, Math.max(text, 15), Math.max(members, 1), Math.min(members, DEPTH_MAX), membersMin);
+            JsonNode truncated =
+                    truncate(value, Math.max(text, 15), Math.max(members, 1), Math.min(members, DEPTH_MAX), membersMin);
             if (members == 0 || LlmTokenEstimator.count(truncated.toString()) <= tokensMax) {
                 return truncated;
             }

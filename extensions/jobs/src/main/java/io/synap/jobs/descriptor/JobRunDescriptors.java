@@ -28,7 +28,8 @@ public final class JobRunDescriptors {
     private static final Field ENDED_MS = integer("ended_ms", "When it has ended.");
     static final Field LAST_ERROR =
             string("last_error", "Why the last failed attempt has failed, or why the schedule cannot publish.");
-    public static final Field PROGRESS = integer("progress", "The progress of the job, from 0 to 100.").range(0, 100);
+    public static final Field PROGRESS =
+            integer("progress", "The progress of the job, from 0 to 100.").range(0, 100);
     public static final Field NOTE = string("note", "What the worker is doing.");
     public static final Field CORRELATION_ID = string("correlation_id", "The correlation id of the job.");
     public static final Field CAUSATION_ID = string("causation_id", "The causation id of the job.");

@@ -28,8 +28,10 @@ public final class JobScheduleDescriptors {
     public static final Field JITTER_MS =
             integer("jitter_ms", "The longest delay that is added to a tick.").range(0, Duration.ofDays(1));
     public static final Field MISSED = string("missed", "Which missed ticks are published: skip, one or all.");
-    public static final Field MISSED_MAX =
-            integer("missed_max", "With missed=all, the maximum number of missed ticks to publish; the latest are kept.").range(1, 1000);
+    public static final Field MISSED_MAX = integer(
+                    "missed_max",
+                    "With missed=all, the maximum number of missed ticks to publish; the latest are kept.")
+            .range(1, 1000);
     public static final Field LATE_MS_MAX =
             integer("late_ms_max", "A tick that is later than this is missed.").range(1000, Duration.ofDays(1));
     private static final Field NEXT_MS = integer("next_ms", "The next tick.");

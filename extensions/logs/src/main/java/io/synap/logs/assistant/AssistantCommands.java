@@ -82,7 +82,9 @@ public final class AssistantCommands {
         }
         int answerTokens = (int) request.integer(AssistantDescriptors.ANSWER_TOKENS, ANSWER_TOKENS);
         ParsedRequest parsedRequest = new ParsedRequest(
-                query, mode, new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isDisconnected));
+                query,
+                mode,
+                new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isDisconnected));
         if (request.flag(PREVIEW)) {
             Prepared prepared = prepare(parsedRequest);
             return ExtensionReply.of(
@@ -92,7 +94,9 @@ public final class AssistantCommands {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
         return new ExtensionReply.Stream(
-                200, Map.of("Content-Type", EVENT_STREAM, "Cache-Control", "no-store"), out -> stream(parsedRequest, out));
+                200,
+                Map.of("Content-Type", EVENT_STREAM, "Cache-Control", "no-store"),
+                out -> stream(parsedRequest, out));
     }
 
     /** Streams the answer as server-sent events. A failure before the first event becomes a regular error response. */
@@ -182,7 +186,8 @@ public final class AssistantCommands {
             AssistantEvidence evidence =
                     new AssistantEvidenceCollector(store, semanticSearch, knowledge, parsedRequest.query()).evidence();
             return new Prepared(
-                    AssistantPrompt.of(parsedRequest.query(), evidence, evidenceTokens, store.newRedactor()), evidence.sources());
+                    AssistantPrompt.of(parsedRequest.query(), evidence, evidenceTokens, store.newRedactor()),
+                    evidence.sources());
         });
     }
 

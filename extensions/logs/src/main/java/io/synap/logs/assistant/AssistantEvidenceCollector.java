@@ -86,7 +86,10 @@ final class AssistantEvidenceCollector {
     private final PatternClassifier classifier;
 
     AssistantEvidenceCollector(
-            LogProjectStore store, SemanticPatternSearch semanticSearch, KnowledgeSuggester knowledge, AssistantQuery query) {
+            LogProjectStore store,
+            SemanticPatternSearch semanticSearch,
+            KnowledgeSuggester knowledge,
+            AssistantQuery query) {
         this.store = store;
         this.semanticSearch = semanticSearch;
         this.knowledge = knowledge;
@@ -106,8 +109,9 @@ final class AssistantEvidenceCollector {
         return query.messages().reversed().stream()
                 .filter(AiGateway.Message::fromUser)
                 .limit(QUESTIONS_MAX)
-                .flatMap(message ->
-                        evidenceForQuestion(TextTruncation.truncate(InvisibleCharacterFilter.strip(message.text()), SEARCH_CHARS_MAX))
+                .flatMap(
+                        message -> evidenceForQuestion(TextTruncation.truncate(
+                                        InvisibleCharacterFilter.strip(message.text()), SEARCH_CHARS_MAX))
                                 .stream())
                 .findFirst()
                 .orElseGet(() -> overview(AssistantEvidence.Choice.ASKED));
@@ -123,7 +127,8 @@ final class AssistantEvidenceCollector {
                 .limit(MATCHES_MAX)
                 .toList();
         if (!ids.isEmpty()) {
-            return Optional.of(evidenceAbout(ids.stream().map(this::pattern).toList(), "", AssistantEvidence.Choice.ASKED));
+            return Optional.of(
+                    evidenceAbout(ids.stream().map(this::pattern).toList(), "", AssistantEvidence.Choice.ASKED));
         }
         String subject = question;
         for (Pattern words : List.of(FREQUENT, HEALTH, GENERIC_WORDS, UNUSUAL, RELATED)) {
@@ -137,7 +142,8 @@ final class AssistantEvidenceCollector {
         }
         if (terms.size() == 0 && FREQUENT.matcher(question).find()) {
             return Optional.of(ordered(
-                    Comparator.comparingLong(candidate -> -candidate.problems()), AssistantEvidence.Choice.MOST_FREQUENT));
+                    Comparator.comparingLong(candidate -> -candidate.problems()),
+                    AssistantEvidence.Choice.MOST_FREQUENT));
         }
         if (terms.size() == 0 && BEGINNING.matcher(question).find()) {
             return Optional.of(
@@ -148,9 +154,10 @@ final class AssistantEvidenceCollector {
                 && !context.incident().isEmpty()) {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
-        boolean isLoose = !patterns.isEmpty() && patterns.stream().noneMatch(candidate -> containsMostWords(terms, candidate));
-        AssistantEvidence evidence =
-                evidenceAbout(patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
+        boolean isLoose =
+                !patterns.isEmpty() && patterns.stream().noneMatch(candidate -> containsMostWords(terms, candidate));
+        AssistantEvidence evidence = evidenceAbout(
+                patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
         if (Stream.of(evidence.focus(), evidence.anomalies(), evidence.correlations(), evidence.bottlenecks())
                 .allMatch(List::isEmpty)) {
             boolean asks = terms.size() > 0
@@ -169,8 +176,8 @@ final class AssistantEvidenceCollector {
 
     private List<TopPattern> search(String subject, LogMessageTerms terms, String question) {
         List<SemanticPatternSearch.Match> matches = context.analysis()
-                .map(analysis ->
-                        semanticSearch.findAmong(query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
+                .map(analysis -> semanticSearch.findAmong(
+                        query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
                 .orElseGet(() -> semanticSearch.find(query.project(), subject, SemanticPatternSearch.LIMIT_MAX))
                 .matches();
         double similarityMin = matches.isEmpty()
@@ -180,7 +187,8 @@ final class AssistantEvidenceCollector {
         boolean wantsSuccess =
                 SUCCESS.matcher(question).find() && !WHY.matcher(question).find();
         // Rank errors first for questions about failures. Otherwise rank by word coverage first.
-        Comparator<TopPattern> errorsFirst = Comparator.comparing(candidate -> candidate.category() == LogErrorCategory.NONE);
+        Comparator<TopPattern> errorsFirst =
+                Comparator.comparing(candidate -> candidate.category() == LogErrorCategory.NONE);
         Comparator<TopPattern> order = WHY.matcher(question).find()
                 ? errorsFirst
                 : Comparator.comparing((TopPattern candidate) -> !containsMostWords(terms, candidate))
@@ -199,9 +207,16 @@ final class AssistantEvidenceCollector {
         return Stream.concat(
                         analysis.report().patterns().stream()
                                 .map(candidate -> summary(
-                                        candidate.patternId(), candidate.template(), candidate.count(), LogEntryLevel.UNKNOWN)),
+                                        candidate.patternId(),
+                                        candidate.template(),
+                                        candidate.count(),
+                                        LogEntryLevel.UNKNOWN)),
                         analysis.comparisonInput(store).patterns().stream()
-                                .map(candidate -> summary(candidate.id(), candidate.template(), candidate.count(), LogEntryLevel.UNKNOWN)))
+                                .map(candidate -> summary(
+                                        candidate.id(),
+                                        candidate.template(),
+                                        candidate.count(),
+                                        LogEntryLevel.UNKNOWN)))
                 .distinct()
                 .toList();
     }
@@ -220,7 +235,8 @@ final class AssistantEvidenceCollector {
     private AssistantEvidence overview(AssistantEvidence.Choice choice) {
         List<TopPattern> problems = context.problems();
         // Include the most frequent problems too, because a flood of warnings matters as much as another single error.
-        Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(candidate -> -candidate.problems()));
+        Stream<TopPattern> frequent =
+                problems.stream().sorted(Comparator.comparingLong(candidate -> -candidate.problems()));
         List<TopPattern> worst = Stream.concat(problems.stream().limit(SEVERE_MAX), frequent)
                 .distinct()
                 .limit(PROBLEMS_MAX)
@@ -336,7 +352,8 @@ final class AssistantEvidenceCollector {
                 .getFirst();
         // Show only the full text, because the message alone may lack the field name that identifies a secret.
         String message = entry.message().lines().findFirst().orElse("");
-        PatternClassification classification = classifier.classify(message, entry.level().text(), text);
+        PatternClassification classification =
+                classifier.classify(message, entry.level().text(), text);
         return AnalysisPromptContext.classified(summary("", "", 1, entry.level()), text, classification);
     }
 }

@@ -61,7 +61,8 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
         int fixed = SYSTEM_TOKENS + LlmTokenEstimator.count(task(query, redactor)) + FRAME_TOKENS;
         int budgetMin = fixed + FOCUS_TOKENS_MIN + (query.isNarrow() ? 0 : TokenBudget.BUDGET_MIN);
         if (query.budget() < budgetMin) {
-            throw ExtensionRequest.invalid("the budget is too small: this prompt needs at least " + budgetMin + " tokens");
+            throw ExtensionRequest.invalid(
+                    "the budget is too small: this prompt needs at least " + budgetMin + " tokens");
         }
         return query.budget() - fixed;
     }
@@ -74,18 +75,23 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
     }
 
     /** @param evidenceTokens from {@link #evidenceTokens} */
-    static AssistantPrompt of(AssistantQuery query, AssistantEvidence evidence, int evidenceTokens, TextRedactor redactor) {
+    static AssistantPrompt of(
+            AssistantQuery query, AssistantEvidence evidence, int evidenceTokens, TextRedactor redactor) {
         DataBlock data = new DataBlock(evidenceTokens, redactor);
         if (!query.isNarrow()) {
             // Redact the analysis first, so that its placeholder numbers stay stable throughout a chat.
-            data.put("analysis", evidence.context().evidenceWithinBudget(Math.max(TokenBudget.BUDGET_MIN, evidenceTokens / 2), redactor));
+            data.put(
+                    "analysis",
+                    evidence.context()
+                            .evidenceWithinBudget(Math.max(TokenBudget.BUDGET_MIN, evidenceTokens / 2), redactor));
         }
         // Count the question again, because secrets learned from the analysis can make its redacted form longer.
         String task = task(query, redactor);
         List<AiGateway.Message> earlier = query.messages().isEmpty()
                 ? List.of()
                 : query.messages().subList(0, query.messages().size() - 1);
-        data.remainingTokens -= Math.max(0, SYSTEM_TOKENS + LlmTokenEstimator.count(task) + FRAME_TOKENS + evidenceTokens - query.budget());
+        data.remainingTokens -= Math.max(
+                0, SYSTEM_TOKENS + LlmTokenEstimator.count(task) + FRAME_TOKENS + evidenceTokens - query.budget());
         boolean isLive = evidence.context().analysis().isEmpty()
                 || (query.isNarrow() && query.analysis().isEmpty());
         data.add("focus", evidence.focus(), earlier.isEmpty() ? 2 : 3, item -> focus(item.pattern(), isLive));
@@ -165,7 +171,9 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
             for (int i = 0; i < items.size(); i++) {
                 JsonNode untruncated = redactor.apply(view.apply(items.get(i)));
                 JsonNode row = untruncated;
-                int rowTokens = i == items.size() - 1 ? sectionTokens : Math.max(sectionTokens / 2, Math.min(sectionTokens, FOCUS_TOKENS_MIN));
+                int rowTokens = i == items.size() - 1
+                        ? sectionTokens
+                        : Math.max(sectionTokens / 2, Math.min(sectionTokens, FOCUS_TOKENS_MIN));
                 int textTokens = rowTokens;
                 while (cost(row) > rowTokens && textTokens >= TEXT_TOKENS_MIN) {
                     textTokens = textTokens * 2 / 3;
@@ -195,7 +203,9 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
             ObjectNode copy = object();
             row.forEachEntry((name, value) -> copy.set(
                     name,
-                    value.isTextual() ? TextNode.valueOf(LlmTokenEstimator.truncate(value.textValue(), tokensMax)) : value));
+                    value.isTextual()
+                            ? TextNode.valueOf(LlmTokenEstimator.truncate(value.textValue(), tokensMax))
+                            : value));
             return copy;
         }
     }

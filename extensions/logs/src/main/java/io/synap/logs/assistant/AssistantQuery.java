@@ -76,7 +76,8 @@ record AssistantQuery(
     }
 
     private static String checkLength(String fieldName, String text) {
-        if (text.length() > TEXT_CHARS_MAX || InvisibleCharacterFilter.strip(text).isBlank()) {
+        if (text.length() > TEXT_CHARS_MAX
+                || InvisibleCharacterFilter.strip(text).isBlank()) {
             throw ExtensionRequest.invalid(fieldName + " must have 1 to " + TEXT_CHARS_MAX + " characters");
         }
         return text;

@@ -34,8 +34,9 @@ final class PromptCache {
             .executor(Runnable::run)
             .expireAfterWrite(AGE_MAX)
             .maximumWeight(CHARS_MAX)
-            .weigher((AssistantQuery query, CacheEntry cached) -> query.toString().length()
-                    + cached.prepared().prompt().message().length())
+            .weigher((AssistantQuery query, CacheEntry cached) ->
+                    query.toString().length()
+                            + cached.prepared().prompt().message().length())
             .build();
 
     PromptCache(LogProjectStore store) {

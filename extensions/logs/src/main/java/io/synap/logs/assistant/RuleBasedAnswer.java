@@ -85,7 +85,8 @@ final class RuleBasedAnswer {
                 .stream()
                 .sorted(Comparator.comparingLong(element -> -endOf(element)))
                 .limit(OTHER_INCIDENTS_MAX)
-                .forEach(element -> text.append("A smaller one " + describeTimeSpan(element) + ": " + heading(element.getFirst()) + ".\n"));
+                .forEach(element -> text.append(
+                        "A smaller one " + describeTimeSpan(element) + ": " + heading(element.getFirst()) + ".\n"));
     }
 
     private static AnomalyFinding.Change changeOf(AnomalyFinding finding) {
@@ -114,10 +115,12 @@ final class RuleBasedAnswer {
         String subject = change.exception() != null
                 ? change.exception()
                 : finding.template() != null ? finding.template() : change.route();
-        return (subject == null ? "" : redactedLine(subject) + " - ") + finding.title() + " in " + redactedLine(change.service());
+        return (subject == null ? "" : redactedLine(subject) + " - ") + finding.title() + " in "
+                + redactedLine(change.service());
     }
 
-    private void appendChange(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
+    private void appendChange(
+            AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
         text.append("\n" + number + ". " + heading(finding))
                 .append("\nWhat happened: From " + time(finding.fromMs())
                         + (change.resolutionMs() > 1000
@@ -160,7 +163,10 @@ final class RuleBasedAnswer {
         long problems =
                 totals.classes().values().stream().mapToLong(count -> count).sum();
         return "The analysis " + analysis.id() + " has " + records(totals.records())
-                + (totals.firstMs() == null || totals.lastMs() == null ? "" : formatTimeRange(totals.firstMs(), totals.lastMs())) + ". "
+                + (totals.firstMs() == null || totals.lastMs() == null
+                        ? ""
+                        : formatTimeRange(totals.firstMs(), totals.lastMs()))
+                + ". "
                 + (problems == 0
                         ? "None reports a problem."
                         : "Of those, " + problems + " report problems ("
@@ -169,7 +175,9 @@ final class RuleBasedAnswer {
                                         .collect(Collectors.joining(", "))
                                 + ").")
                 + (totals.partial() == null ? "" : " It is partial: " + totals.partial() + ".")
-                + totals.limitsReached().stream().map(element -> " " + redactedLine(element)).collect(Collectors.joining());
+                + totals.limitsReached().stream()
+                        .map(element -> " " + redactedLine(element))
+                        .collect(Collectors.joining());
     }
 
     /** @param number the item's list number, or 0 for a standalone item */
@@ -183,7 +191,9 @@ final class RuleBasedAnswer {
         String example = redactor.apply(pattern.example());
         String template = redactor.apply(pattern.template());
         boolean isProblem = pattern.category() != LogErrorCategory.NONE;
-        text.append('\n').append(number == 0 ? "" : number + ". ").append(truncateToLine(template.isEmpty() ? example : template));
+        text.append('\n')
+                .append(number == 0 ? "" : number + ". ")
+                .append(truncateToLine(template.isEmpty() ? example : template));
         text.append("\nWhat happened: ")
                 .append(
                         pattern.patternId().isEmpty()
@@ -201,7 +211,9 @@ final class RuleBasedAnswer {
                                         + pattern.category().text()
                                 : "")
                 .append(".\n");
-        if (!template.isEmpty() && !example.isEmpty() && !truncateToLine(example).equals(truncateToLine(template))) {
+        if (!template.isEmpty()
+                && !example.isEmpty()
+                && !truncateToLine(example).equals(truncateToLine(template))) {
             appendDetail("Example: " + truncateToLine(example));
         }
         example.lines()
@@ -280,12 +292,14 @@ final class RuleBasedAnswer {
         appendList(
                 "Occurring together (this does not prove a cause)",
                 evidence.correlations(),
-                correlation -> quotedSubject(correlation.first()) + " and " + quotedSubject(correlation.second()) + ": " + redactedLine(correlation.explanation()));
+                correlation -> quotedSubject(correlation.first()) + " and " + quotedSubject(correlation.second()) + ": "
+                        + redactedLine(correlation.explanation()));
         appendList(
                 "Taking the most time",
                 evidence.bottlenecks(),
                 bottleneck -> redactedLine(bottleneck.template()) + ": median "
-                        + AnomalyTextFormat.duration(bottleneck.p50Ms()) + ", p95 " + AnomalyTextFormat.duration(bottleneck.p95Ms())
+                        + AnomalyTextFormat.duration(bottleneck.p50Ms()) + ", p95 "
+                        + AnomalyTextFormat.duration(bottleneck.p95Ms())
                         + " in "
                         + records(bottleneck.count())
                         + "; trend " + bottleneck.trend().direction() + ".");

@@ -18,8 +18,10 @@ import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of the built-in benchmark. Immutable. */
 public final class BenchmarkDescriptors {
-    public static final Field FAMILIES =
-            array("families", choice("kv", "queue", "stream", "pubsub"), "The command families to benchmark; all by default.");
+    public static final Field FAMILIES = array(
+            "families",
+            choice("kv", "queue", "stream", "pubsub"),
+            "The command families to benchmark; all by default.");
     public static final Field CLIENTS =
             integer("clients", "The number of client threads; 1 by default.").range(1, 8);
     public static final Field VALUE_BYTES = integer(

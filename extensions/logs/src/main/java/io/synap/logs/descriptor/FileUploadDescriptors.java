@@ -26,8 +26,8 @@ import io.synap.protocol.command.JsonType;
 
 /** The commands and fields of uploaded files. Immutable. */
 public final class FileUploadDescriptors {
-    static final Field STATUS =
-            string("status", "The processing status of the file.").oneOf("receiving", "processing", "completed", "failed");
+    static final Field STATUS = string("status", "The processing status of the file.")
+            .oneOf("receiving", "processing", "completed", "failed");
     static final Field ENDED_MS = integer("ended_ms", "When the upload ended.");
     public static final Field WAIT = flag("wait", "Reply when the file is mined, or with 202 after 60 seconds.");
 

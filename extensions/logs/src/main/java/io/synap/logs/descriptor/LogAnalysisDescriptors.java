@@ -33,8 +33,8 @@ import io.synap.protocol.command.JsonType;
 
 /** The commands and fields of analyses. Immutable. */
 public final class LogAnalysisDescriptors {
-    private static final Field STATUS =
-            string("status", "The status of the analysis.").oneOf("queued", "running", "completed", "failed", "cancelled");
+    private static final Field STATUS = string("status", "The status of the analysis.")
+            .oneOf("queued", "running", "completed", "failed", "cancelled");
     private static final Field ERROR = string("error", "Why it has failed.").orNull();
     private static final Field ANALYSIS_ERRORS =
             integer("errors", "The number of records with the level error or fatal.");
@@ -52,7 +52,8 @@ public final class LogAnalysisDescriptors {
     public static final Field REFRESH = flag("refresh", "Run the analysis even if a cached result exists.");
     public static final Field WAIT = flag("wait", "Reply when it has ended, or with 202 after 20 seconds.");
     public static final Field COUNT = flag("count", "Read all analyses, to find the total.");
-    public static final Field CANCEL_ONLY = flag("cancel_only", "Only cancel; do not delete an analysis that has ended.");
+    public static final Field CANCEL_ONLY =
+            flag("cancel_only", "Only cancel; do not delete an analysis that has ended.");
     public static final Field EARLIER =
             string("earlier", "The id of the earlier analysis; by default the last completed one of the same kind.");
 
@@ -209,13 +210,15 @@ public final class LogAnalysisDescriptors {
                     filters(
                             ID,
                             NAME,
-                            string("status", "Only analyses with this status: queued, running, completed, failed or cancelled."),
+                            string(
+                                    "status",
+                                    "Only analyses with this status: queued, running, completed, failed or cancelled."),
                             string("kind", "Only analyses of this kind: file, range or room."),
                             string("file", "Only analyses of this file."),
-string("room", "Only analyses of this room."),
-string("error", "Only analyses that failed with this error."),
-integer("records", "Only analyses with this number of records."),
-integer("errors", "Only analyses with this number of error or fatal records."),
+                            string("room", "Only analyses of this room."),
+                            string("error", "Only analyses that failed with this error."),
+                            integer("records", "Only analyses with this number of records."),
+                            integer("errors", "Only analyses with this number of error or fatal records."),
                             integer("anomalies", "Only analyses with this number of anomalies."),
                             LogCommandFields.CREATED_MS,
                             integer("ended_ms", "The time at which the analysis ended.")),

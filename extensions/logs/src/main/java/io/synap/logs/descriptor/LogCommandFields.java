@@ -22,10 +22,8 @@ import io.synap.protocol.command.JsonType;
 
 /** The fields that several groups of commands on projects have in common. Immutable. */
 public final class LogCommandFields {
-    static final Field CATEGORY =
-            string("category", "The assigned category.").orNull();
-    static final Field SEVERITY =
-            string("severity", "The assigned severity.").orNull();
+    static final Field CATEGORY = string("category", "The assigned category.").orNull();
+    static final Field SEVERITY = string("severity", "The assigned severity.").orNull();
     static final Field EVICTED_PATTERNS = integer("evicted_patterns", "The number of patterns that were evicted.");
     static final Field PAGE_ROW_CURSORS =
             array("row_cursors", JsonType.STRING, "For each row, the cursor that continues after it.");
@@ -57,8 +55,10 @@ public final class LogCommandFields {
     static final Field BODY = string("body", "The entry as it was received.");
     static final Field LOGGER = string("logger", "The logger of the log entry.").orNull();
     static final Field THREAD = string("thread", "The thread of the log entry.").orNull();
-    static final Field TRACE_ID = string("trace_id", "The trace id of the log entry.").orNull();
-    static final Field SPAN_ID = string("span_id", "The span id of the log entry.").orNull();
+    static final Field TRACE_ID =
+            string("trace_id", "The trace id of the log entry.").orNull();
+    static final Field SPAN_ID =
+            string("span_id", "The span id of the log entry.").orNull();
     static final Field FORMAT = string("format", "The format in which it was parsed.");
     public static final Field DELETED = flag("deleted", "List those that are soft-deleted.");
     public static final Field ERROR = field("error", JsonType.NULL, "Always null.");

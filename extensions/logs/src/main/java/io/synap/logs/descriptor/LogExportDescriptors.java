@@ -20,7 +20,9 @@ public final class LogExportDescriptors {
     public static final Field EXPORT_ID = string("id", "The id of a completed analysis.");
     public static final Field REDACT = flag("redact", "Replace secrets and personal data.");
     public static final Field TABLE = string(
-                    "table", "The table to export. Without it, JSON has the whole report, and the other formats have the records.")
+                    "table",
+                    "The table to export. Without it, JSON has the whole report, and the other formats have the"
+                            + " records.")
             .oneOf(
                     "records",
                     "patterns",
@@ -37,7 +39,8 @@ public final class LogExportDescriptors {
                     "delimiter", "The cell delimiter. With a semicolon, fractions have a decimal comma.")
             .oneOf("comma", "semicolon");
     public static final Field BOM = flag("bom", "Start with a byte order mark, which Excel needs to read UTF-8.");
-    public static final Field EXCEL = flag("excel", "Start with a byte order mark, and truncate cells after 32,767 characters.");
+    public static final Field EXCEL =
+            flag("excel", "Start with a byte order mark, and truncate cells after 32,767 characters.");
     private static final Field Q = LogSearchDescriptors.Q.about("Only records with these words, as in a search.");
 
     private static final FieldSchema TABLE_OPTIONS = optional(TABLE, PARTIAL, REDACT);

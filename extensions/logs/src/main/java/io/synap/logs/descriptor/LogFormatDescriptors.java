@@ -26,8 +26,9 @@ public final class LogFormatDescriptors {
             "fields",
             JsonType.STRING,
             "For JSON, logfmt and CSV: the field that has the time, the level, the message and so on.");
-    public static final Field TIME_LAYOUT =
-            string("time_layout", "The timestamp layout in strftime syntax, such as %d.%m.%Y %H:%M:%S. Without it the layout is detected.");
+    public static final Field TIME_LAYOUT = string(
+            "time_layout",
+            "The timestamp layout in strftime syntax, such as %d.%m.%Y %H:%M:%S. Without it the layout is detected.");
     public static final Field ENTRY_START =
             string("entry_start", "A pattern for the start of an entry. All other lines continue an entry.");
     public static final Field LEVELS =

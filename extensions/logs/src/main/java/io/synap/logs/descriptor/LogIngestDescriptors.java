@@ -79,8 +79,6 @@ public final class LogIngestDescriptors {
     private LogIngestDescriptors() {}
 
     private static CommandRoute infoRoute(String path) {
-        return CommandRoute.get(path)
-                .produces("application/json", "text/plain")
-                .superseded();
+        return CommandRoute.get(path).produces("application/json", "text/plain").superseded();
     }
 }

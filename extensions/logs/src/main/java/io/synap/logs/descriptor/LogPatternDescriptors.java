@@ -96,8 +96,10 @@ public final class LogPatternDescriptors {
     private static final Field VARIABLES =
             array("variables", PATTERN_VARIABLE_TYPE, "The values of its first 16 variables.");
     private static final FieldSchema PATTERN_PART_TYPE = type("PatternPart", ID, TEMPLATE, ENTRY_COUNT, VARIABLES);
-    static final Field EVIDENCE =
-            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "The evidence for the classification, the strongest first.");
+    static final Field EVIDENCE = array(
+            "evidence",
+            LogCommandFields.CLASS_EVIDENCE_TYPE,
+            "The evidence for the classification, the strongest first.");
     private static final FieldSchema PATTERN_TYPE = type(
             "Pattern",
             PATTERN_HEADER,
@@ -120,9 +122,7 @@ public final class LogPatternDescriptors {
                     .orNull(),
             integer("meaning_rank", "Its rank by similarity; null if it is not among the first 200.")
                     .orNull(),
-            number(
-                    "similarity",
-                    "The embedding similarity to the question: at most 1, and 0 for unrelated texts."));
+            number("similarity", "The embedding similarity to the question: at most 1, and 0 for unrelated texts."));
     private static final FieldSchema PATTERN_SUMMARY_TYPE = type("PatternSummary", PATTERN_HEADER, CLASSIFICATION);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
@@ -134,7 +134,9 @@ public final class LogPatternDescriptors {
                     array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),
                     string("encoder", "The embedding encoder: built-in, or the name of a model."),
                     integer("patterns", "The number of patterns that were searched."),
-                    integer("patterns_without_vector", "The number of patterns without an embedding, which only keyword search can find."),
+                    integer(
+                            "patterns_without_vector",
+                            "The number of patterns without an embedding, which only keyword search can find."),
                     flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
             .at(CommandRoute.get(PROJECT_PATH + "/pattern-search"));
     public static final CommandSpec LIST_PATTERNS = ALL.read(

@@ -50,8 +50,7 @@ public final class LogSearchDescriptors {
             .oneOf("text", "meaning", "both");
     public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
             .range(1, 16);
-    public static final Field LAST_MS =
-            integer("last_ms", "Only entries of the last N milliseconds, instead of from.");
+    public static final Field LAST_MS = integer("last_ms", "Only entries of the last N milliseconds, instead of from.");
     private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
     public static final Field STEP_MS =
             integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");

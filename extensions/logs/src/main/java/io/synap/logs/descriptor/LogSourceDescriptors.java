@@ -34,7 +34,8 @@ public final class LogSourceDescriptors {
     public static final Field URL = string("url", "For http: the address to poll.");
     public static final Field HEADERS = map("headers", STRING, "For http: the headers of each request.");
     public static final Field INTERVAL_MS = integer("interval_ms", "For command and http: the interval between runs.");
-    private static final Field STATE = string("state", "The state of the source.").oneOf("running", "stopped", "failing");
+    private static final Field STATE =
+            string("state", "The state of the source.").oneOf("running", "stopped", "failing");
 
     public static final FieldSchema TYPE_SETTINGS =
             optional(PORT, PROTOCOL, PATH, FROM, COMMAND, URL, HEADERS, INTERVAL_MS);

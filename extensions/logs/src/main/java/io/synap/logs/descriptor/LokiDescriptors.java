@@ -28,7 +28,8 @@ public final class LokiDescriptors {
             "The start of the range: nanoseconds or seconds since 1970, or a time such as 2026-01-31T12:00:00Z.");
     private static final Field END = string("end", "The end of the range, which is not included. The default is now.");
     private static final Field SINCE = string("since", "The length of a range without a start. The default is 1h.");
-    private static final Field STEP = string("step", "The interval between points: seconds, or a duration such as 1m30s.");
+    private static final Field STEP =
+            string("step", "The interval between points: seconds, or a duration such as 1m30s.");
     private static final Field LIMIT = integer("limit", "The maximum number of lines, series, fields or values.");
     private static final Field NAME = string("name", "The name of the label or the field.");
     private static final Field TARGET_LABELS = string(

@@ -57,8 +57,7 @@ public final class ShareLinkDescriptors {
             CREATED_BY,
             CREATED_MS,
             EXPIRES_MS,
-            integer("viewed_ms", "The time of the last view.")
-                    .orNull(),
+            integer("viewed_ms", "The time of the last view.").orNull(),
             integer("revoked_ms", "When it was revoked.").orNull());
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();

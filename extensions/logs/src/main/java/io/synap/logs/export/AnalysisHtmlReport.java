@@ -200,8 +200,9 @@ final class AnalysisHtmlReport {
                 "Errors",
                 peakErrorStep.errors() == 0
                         ? "No record has the level error or fatal."
-                        : "They peak at " + count(peakErrorStep.errors()) + " in the " + duration((double) peakErrorStep.widthMs())
-                                + " from " + valueFormat.time(peakErrorStep.startMs()) + ".");
+                        : "They peak at " + count(peakErrorStep.errors()) + " in the "
+                                + duration((double) peakErrorStep.widthMs()) + " from "
+                                + valueFormat.time(peakErrorStep.startMs()) + ".");
         problems().stream()
                 .limit(1)
                 .forEach(row -> html.add("<dt>Most severe</dt><dd>")
@@ -239,7 +240,8 @@ final class AnalysisHtmlReport {
                 list("anomalies"),
                 this::renderAnomaly);
         if (!report.exceptions().isEmpty()) {
-            renderSection("Exceptions", "By type and origin, the most frequent first.", list("exceptions"), items::exception);
+            renderSection(
+                    "Exceptions", "By type and origin, the most frequent first.", list("exceptions"), items::exception);
         }
         renderSection(
                 "Correlations",
@@ -293,7 +295,10 @@ final class AnalysisHtmlReport {
         renderDefinition("Analysed", valueFormat.time(document.path("ended_ms").asLong()));
         renderDefinition(
                 "Filters",
-                document.path("filters").propertyStream().map(this::formatFilter).collect(Collectors.joining("; ")));
+                document.path("filters")
+                        .propertyStream()
+                        .map(this::formatFilter)
+                        .collect(Collectors.joining("; ")));
         renderDefinition("Input read", percent(quality.completion()));
         if (quality.accuracy() != null) {
             renderDefinition(
@@ -302,7 +307,8 @@ final class AnalysisHtmlReport {
                             + ", the mean of the records in a known format and those with a pattern");
         }
         if (quality.confidence() != null) {
-            renderDefinition("Confidence", percent(quality.confidence()) + " in the kinds of cause, as the rules estimate it");
+            renderDefinition(
+                    "Confidence", percent(quality.confidence()) + " in the kinds of cause, as the rules estimate it");
         }
 
         renderDefinition(

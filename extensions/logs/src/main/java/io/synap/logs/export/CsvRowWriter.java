@@ -242,7 +242,9 @@ final class CsvRowWriter implements ExportRowWriter {
             }
             next = text.indexOf(separator, skipIgnorableChars(text, next + 1));
         }
-        return copied == 0 ? text : sanitized.append(text, copied, text.length()).toString();
+        return copied == 0
+                ? text
+                : sanitized.append(text, copied, text.length()).toString();
     }
 
     /**
@@ -273,6 +275,7 @@ final class CsvRowWriter implements ExportRowWriter {
     private static boolean isSkipped(char character) {
         return character <= ' '
                 || character == '"'
-                || (character >= 0x7f && (Character.isSpaceChar(character) || Character.isIdentifierIgnorable(character)));
+                || (character >= 0x7f
+                        && (Character.isSpaceChar(character) || Character.isIdentifierIgnorable(character)));
     }
 }

@@ -162,6 +162,8 @@ final class ExportDownload {
         String file = start.replaceAll("-$", "") + "." + format.text();
         String asciiName = file.replaceAll("[^ -~]", "_");
         return "attachment; filename=\"" + asciiName + "\""
-                + (asciiName.equals(file) ? "" : "; filename*=UTF-8''" + URLEncoder.encode(file, StandardCharsets.UTF_8));
+                + (asciiName.equals(file)
+                        ? ""
+                        : "; filename*=UTF-8''" + URLEncoder.encode(file, StandardCharsets.UTF_8));
     }
 }

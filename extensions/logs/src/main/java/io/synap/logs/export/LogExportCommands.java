@@ -36,7 +36,8 @@ public final class LogExportCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_HTML, request -> exportAnalysis(request, ExportFormat.HTML));
         handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSON, request -> exportAnalysis(request, ExportFormat.JSON));
-        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> exportAnalysis(request, ExportFormat.JSONL));
+        handlers.add(
+                LogExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> exportAnalysis(request, ExportFormat.JSONL));
         handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_CSV, request -> exportAnalysis(request, ExportFormat.CSV));
         handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSON, request -> exportRecords(request, ExportFormat.JSON));
         handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSONL, request -> exportRecords(request, ExportFormat.JSONL));
@@ -58,7 +59,8 @@ public final class LogExportCommands {
     private ExtensionReply exportAnalysis(ExtensionRequest request, ExportFormat format) {
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(EXPORT_ID));
         boolean redacts = request.flag(REDACT);
-        ExportDownload download = new ExportDownload(request, format, store.newRedactor()).withAnalysisId(analysis.id());
+        ExportDownload download =
+                new ExportDownload(request, format, store.newRedactor()).withAnalysisId(analysis.id());
         // A redacted export is named by its id, because the analysis name can contain sensitive data.
         String name = redacts || analysis.name().isEmpty()
                 ? "analysis " + analysis.id().substring(analysis.project().length() + 1)
@@ -77,11 +79,13 @@ public final class LogExportCommands {
         }
         ExportRecordReader records = ExportRecordReader.of(store, analysis);
         long totalRecords = analysis.report().summary().records();
-        long missing = records.countMissing(() -> !request.caller().isDisconnected()).orElse(totalRecords);
+        long missing =
+                records.countMissing(() -> !request.caller().isDisconnected()).orElse(totalRecords);
         if (missing > 0 && !request.flag(PARTIAL)) {
             throw new SynapException(
                     ErrorCode.RECORDS_EXPIRED,
-                    missing + " of the " + totalRecords + " records of this analysis have expired or were deleted; partial=true"
+                    missing + " of the " + totalRecords
+                            + " records of this analysis have expired or were deleted; partial=true"
                             + " exports the others, and the report and the other tables are still complete");
         }
         return download.ofTable(table, name + " records", missing, rows -> {

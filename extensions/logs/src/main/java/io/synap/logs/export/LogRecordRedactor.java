@@ -12,7 +12,8 @@ import java.util.Map;
  * server-generated fields and caches the results for short values. Confined to one thread.
  */
 final class LogRecordRedactor {
-    private static final List<String> SERVER_GENERATED_FIELDS = List.of("id", "project", "level", "format", "pattern_id");
+    private static final List<String> SERVER_GENERATED_FIELDS =
+            List.of("id", "project", "level", "format", "pattern_id");
     private static final int CACHE_ENTRIES_MAX = 2000;
     private static final int CACHE_KEY_CHARS_MAX = 200;
 
@@ -32,7 +33,8 @@ final class LogRecordRedactor {
         record.put("body", redactor.apply(record.path("body").asText()));
         ObjectNode attributes = record.objectNode();
         record.path("attributes")
-                .forEachEntry((name, value) -> attributes.put(redactCached("", name), redactCached(name, value.asText())));
+                .forEachEntry(
+                        (name, value) -> attributes.put(redactCached("", name), redactCached(name, value.asText())));
         record.set("attributes", attributes);
         for (Map.Entry<String, JsonNode> field : record.properties()) {
             if (field.getValue().isTextual()

@@ -63,7 +63,8 @@ public final class ReportExporter {
         ObjectNode unredacted = document(analysis, options.shared()).put("redacted", options.redacted());
         if (!options.shared() && analysis.room().isEmpty()) {
             FilteredLogScan.Progress deadline = FilteredLogScan.Progress.within(MISSING_COUNT_TIMEOUT);
-            OptionalLong missing = ExportRecordReader.of(store, analysis).countMissing(() -> deadline.shouldContinue(0));
+            OptionalLong missing =
+                    ExportRecordReader.of(store, analysis).countMissing(() -> deadline.shouldContinue(0));
             unredacted.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
         }
         JsonNode document = options.redacted() ? store.newRedactor().apply(unredacted) : unredacted;

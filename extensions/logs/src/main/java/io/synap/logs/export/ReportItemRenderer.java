@@ -27,7 +27,12 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
     }
 
     private void pattern(JsonNode pattern, long count, long largestCount, String cssClass) {
-        row(pattern, count(count), count / (double) report.summary().records(), count / (double) largestCount, cssClass);
+        row(
+                pattern,
+                count(count),
+                count / (double) report.summary().records(),
+                count / (double) largestCount,
+                cssClass);
     }
 
     /** Renders a template next to its value, percentage and bar. */

@@ -150,7 +150,8 @@ public final class LogIngester {
             }
             long first = rooms.backlog().firstOffset();
             var _ = rooms.awaitCheckpoint(
-                    checkpoint -> checkpoint.inputOffset() > first, remaining.compareTo(CAPACITY_POLL_INTERVAL) < 0 ? remaining : CAPACITY_POLL_INTERVAL);
+                    checkpoint -> checkpoint.inputOffset() > first,
+                    remaining.compareTo(CAPACITY_POLL_INTERVAL) < 0 ? remaining : CAPACITY_POLL_INTERVAL);
         }
     }
 
@@ -220,7 +221,9 @@ public final class LogIngester {
         String stream = TextTruncation.truncate(line.stream(), STREAM_CHARS_MAX);
         countProblem(
                 IngestProblem.CUT,
-                text.equals(line.text()) && stream.equals(line.stream()) && truncatedAttributes.equals(attributes) ? 0 : 1);
+                text.equals(line.text()) && stream.equals(line.stream()) && truncatedAttributes.equals(attributes)
+                        ? 0
+                        : 1);
         return new RawLogLine(text, stream, line.timeNanos(), truncatedAttributes, line.whole());
     }
 

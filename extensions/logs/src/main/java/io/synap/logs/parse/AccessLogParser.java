@@ -56,9 +56,14 @@ final class AccessLogParser {
      * Reads trailing fields. Many nginx configurations append $request_time, with three decimal places, or key=value
      * pairs.
      */
-    private static void readSuffix(String line, int from, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
-        for (int position = CharScanner.blanksEnd(line, from), i = 0; position < line.length() && i < SUFFIX_WORDS_MAX; i++) {
-            int end = line.charAt(position) == '"' ? CharScanner.quoteEnd(line, position + 1) + 1 : CharScanner.wordEnd(line, position);
+    private static void readSuffix(
+            String line, int from, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
+        for (int position = CharScanner.blanksEnd(line, from), i = 0;
+                position < line.length() && i < SUFFIX_WORDS_MAX;
+                i++) {
+            int end = line.charAt(position) == '"'
+                    ? CharScanner.quoteEnd(line, position + 1) + 1
+                    : CharScanner.wordEnd(line, position);
             if (CharScanner.decimalEnd(line, position) == end && CharScanner.digitsEnd(line, position) == end - 4) {
                 HttpRequestFields.addDuration(line.substring(position, end), "s", entryBuilder);
                 return;

@@ -48,7 +48,8 @@ final class ContainerLineUnwrapper {
             replica--;
         }
         boolean hasReplica = replica < end && !CharScanner.isLetter(line.charAt(replica - 1));
-        if ((hasReplica || hasNamePrefixes || bar - end > 1) && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
+        if ((hasReplica || hasNamePrefixes || bar - end > 1)
+                && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
             hasNamePrefixes = true;
             // Swarm writes service.1.task@node.
             int dot = line.indexOf('@', 0, end) < 0 ? -1 : line.indexOf('.', 0, end);
@@ -67,7 +68,8 @@ final class ContainerLineUnwrapper {
         }
     }
 
-    private static void stripContainerName(String format, String service, String container, int end, LogEntryBuilder entryBuilder) {
+    private static void stripContainerName(
+            String format, String service, String container, int end, LogEntryBuilder entryBuilder) {
         entryBuilder.container = container;
         entryBuilder.field("service", service);
         entryBuilder.field("container", container);
@@ -85,7 +87,9 @@ final class ContainerLineUnwrapper {
         int blank = line.indexOf(' ');
         boolean isCri = blank > 0 && (line.startsWith("stdout ", blank + 1) || line.startsWith("stderr ", blank + 1));
         char tag = isCri ? CharScanner.at(line, blank + 8) : 0;
-        if ((tag != 'F' && tag != 'P') || CharScanner.at(line, blank + 9) > ' ' || timestampParser.scan(line, 0) != blank) {
+        if ((tag != 'F' && tag != 'P')
+                || CharScanner.at(line, blank + 9) > ' '
+                || timestampParser.scan(line, 0) != blank) {
             return false;
         }
         entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());

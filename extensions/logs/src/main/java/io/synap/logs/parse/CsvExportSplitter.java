@@ -79,7 +79,8 @@ final class CsvExportSplitter extends ExportSplitter {
             return null;
         }
         CsvExportSplitter splitter = new CsvExportSplitter(separator, names.cells);
-        int knownColumnKinds = (splitter.messageColumn < 0 ? 0 : 1) + (splitter.findColumn(TIME_OR_LEVEL_NAMES) < 0 ? 0 : 1);
+        int knownColumnKinds =
+                (splitter.messageColumn < 0 ? 0 : 1) + (splitter.findColumn(TIME_OR_LEVEL_NAMES) < 0 ? 0 : 1);
         int rows = 0;
         int rowsWithTime = 0;
         int completeRows = 0;
@@ -100,7 +101,9 @@ final class CsvExportSplitter extends ExportSplitter {
         boolean awaitsRows = rows == 0 && !start.isLastChunk;
         boolean isTable = knownColumnKinds == 0
                 ? isWide && (2 * rowsWithTime > rows || (awaitsRows && separator != ','))
-                : awaitsRows || rowsWithTime > 0 || (knownColumnKinds == 2 ? rows > 0 : isWide && 2 * completeRows > rows);
+                : awaitsRows
+                        || rowsWithTime > 0
+                        || (knownColumnKinds == 2 ? rows > 0 : isWide && 2 * completeRows > rows);
         return isTable ? splitter : null;
     }
 
@@ -171,7 +174,9 @@ final class CsvExportSplitter extends ExportSplitter {
             int from = position;
             position = row.end < text.length && text.isLineEnd(row.end) ? row.end + 1 : row.end;
             if (!isSkipped(row.cells)) {
-                return 2 * row.cells.size() > header.size() ? truncateToLimit(toJson(row.cells)) : text.decode(from, row.end);
+                return 2 * row.cells.size() > header.size()
+                        ? truncateToLimit(toJson(row.cells))
+                        : text.decode(from, row.end);
             }
         }
         return null;
@@ -226,7 +231,9 @@ final class CsvExportSplitter extends ExportSplitter {
                 return null;
             }
             cells.add((isQuoted
-                            ? text.decode(start, index - 1).replace("\"\"", "\"").replace("\r\n", "\n")
+                            ? text.decode(start, index - 1)
+                                    .replace("\"\"", "\"")
+                                    .replace("\r\n", "\n")
                             : text.decode(start, index))
                     .strip());
             if (text.at(index) != separator) {

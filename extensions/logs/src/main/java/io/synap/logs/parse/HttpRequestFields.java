@@ -49,14 +49,15 @@ final class HttpRequestFields {
     /** @param defaultUnit the unit assumed for a bare number */
     static void addDuration(String value, String defaultUnit, LogEntryBuilder entryBuilder) {
         int end = CharScanner.decimalEnd(value, 0);
-        double microsPerUnit =
-                switch (end == value.length() ? defaultUnit : value.substring(end).strip()) {
-                    case "s" -> 1e6;
-                    case "ms" -> 1e3;
-                    case "us", "µs", "μs" -> 1;
-                    case "ns" -> 1e-3;
-                    default -> 0;
-                };
+        double microsPerUnit = switch (end == value.length()
+                ? defaultUnit
+                : value.substring(end).strip()) {
+            case "s" -> 1e6;
+            case "ms" -> 1e3;
+            case "us", "µs", "μs" -> 1;
+            case "ns" -> 1e-3;
+            default -> 0;
+        };
         if (end > 0 && end <= NUMBER_CHARS_MAX && microsPerUnit > 0) {
             long micros = Math.round(Double.parseDouble(value.substring(0, end)) * microsPerUnit);
             String fraction = micros % 1000 == 0
@@ -87,7 +88,8 @@ final class HttpRequestFields {
                     pathEnd++;
                 }
                 String status = findStatus(line, pathEnd, Math.min(line.length(), pathEnd + STATUS_DISTANCE_MAX));
-                status = status.isEmpty() ? findStatus(line, Math.max(0, method - STATUS_DISTANCE_MAX), method) : status;
+                status =
+                        status.isEmpty() ? findStatus(line, Math.max(0, method - STATUS_DISTANCE_MAX), method) : status;
                 if (!status.isEmpty()) {
                     entryBuilder.field("method", line.substring(method, methodEnd));
                     entryBuilder.field("path", line.substring(path, pathEnd));
@@ -106,7 +108,10 @@ final class HttpRequestFields {
     private static String findStatus(String line, int from, int to) {
         for (int index = from; index < to; index++) {
             char first = line.charAt(index);
-            if (first < '1' || first > '5' || CharScanner.digitsEnd(line, index) != index + 3 || !isSeparator(line, index + 3)) {
+            if (first < '1'
+                    || first > '5'
+                    || CharScanner.digitsEnd(line, index) != index + 3
+                    || !isSeparator(line, index + 3)) {
                 continue;
             }
             int code = Integer.parseInt(line, index, index + 3, 10);

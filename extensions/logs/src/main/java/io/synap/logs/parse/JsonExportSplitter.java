@@ -212,7 +212,8 @@ final class JsonExportSplitter extends ExportSplitter {
         probe.position = from;
         probe.entryDepth = IN_ENVELOPE;
         boolean hasMessage = false;
-        for (int previousPosition = -1; probe.entryDepth == IN_ENVELOPE && previousPosition < probe.position && probe.position < end; ) {
+        for (int previousPosition = -1;
+                probe.entryDepth == IN_ENVELOPE && previousPosition < probe.position && probe.position < end; ) {
             previousPosition = probe.position;
             probe.skip();
             hasMessage |= probe.depth == 1
@@ -224,13 +225,15 @@ final class JsonExportSplitter extends ExportSplitter {
             return false;
         }
         // Incomplete JSON would be parsed as text, with the time and the level of an element.
-        ParsedLogEntry envelopeEntry = extent(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
-                ? parseRange(text, from, end)
-                : parseLine(compact(
-                        text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
-                        LogEntryBuilder.VALUE_CHARS_MAX));
+        ParsedLogEntry envelopeEntry =
+                extent(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
+                        ? parseRange(text, from, end)
+                        : parseLine(compact(
+                                text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
+                                LogEntryBuilder.VALUE_CHARS_MAX));
         boolean isLarge = (end - from) * text.unitBytes > LARGE_BYTES;
-        return envelopeEntry.level() == LogEntryLevel.UNKNOWN && (isLarge || (envelopeEntry.timeNanos() == 0 && !hasMessage));
+        return envelopeEntry.level() == LogEntryLevel.UNKNOWN
+                && (isLarge || (envelopeEntry.timeNanos() == 0 && !hasMessage));
     }
 
     private static ParsedLogEntry parseRange(EncodedText text, int from, int end) {

@@ -22,7 +22,11 @@ final class JsonLineParser {
      * @param takesMessage false if the builder already has its message
      */
     static boolean read(
-            String text, int start, LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
+            String text,
+            int start,
+            LogEntryBuilder entryBuilder,
+            TimestampParser timestampParser,
+            boolean takesMessage) {
         if (CharScanner.at(text, start) != '{' || CharScanner.at(text, CharScanner.blanksEnd(text, start + 1)) != '"') {
             return false;
         }
@@ -67,7 +71,9 @@ final class JsonLineParser {
             fields.add(name, readString(), true);
             return true;
         }
-        if (CharScanner.at(text, position) == '{' && depth < DEPTH_MAX && name.length() < LogEntryBuilder.NAME_CHARS_MAX) {
+        if (CharScanner.at(text, position) == '{'
+                && depth < DEPTH_MAX
+                && name.length() < LogEntryBuilder.NAME_CHARS_MAX) {
             return readObject(name + ".", depth + 1);
         }
         int start = position;

@@ -154,8 +154,7 @@ final class LineColumnSplitter {
             char c = line.charAt(i);
             if (c == '.') {
                 found |= i + 2 < to && CharScanner.isUpper(line.charAt(i + 1));
-            } else if (!CharScanner.isLetter(c)
-                    && (i == from || !(CharScanner.isDigit(c) || c == '$' || c == '_'))) {
+            } else if (!CharScanner.isLetter(c) && (i == from || !(CharScanner.isDigit(c) || c == '$' || c == '_'))) {
                 return false;
             }
         }
@@ -186,7 +185,8 @@ final class LineColumnSplitter {
                 case LEVEL -> {
                     // Envoy has a logger [config] after its level.
                     boolean isName = hasLevel
-                            && (!isClearlyHeader(i) || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
+                            && (!isClearlyHeader(i)
+                                    || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
                     entryBuilder.level(isName ? LogEntryLevel.UNKNOWN : levels[i]);
                     hasLevel = true;
                 }

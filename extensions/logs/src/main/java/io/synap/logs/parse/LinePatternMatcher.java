@@ -58,10 +58,15 @@ final class LinePatternMatcher {
             } else if (type == NodeType.QUOTED) {
                 values.put(capture.node.text, CharScanner.unescape(line, capture.from, capture.to));
             } else if (type == NodeType.CSV && CharScanner.at(line, capture.from) == '"') {
-                int end = capture.to > capture.from + 1 && line.charAt(capture.to - 1) == '"' ? capture.to - 1 : capture.to;
-                values.put(capture.node.text, line.substring(capture.from + 1, end).replace("\"\"", "\""));
+                int end = capture.to > capture.from + 1 && line.charAt(capture.to - 1) == '"'
+                        ? capture.to - 1
+                        : capture.to;
+                values.put(
+                        capture.node.text, line.substring(capture.from + 1, end).replace("\"\"", "\""));
             } else {
-                values.put(capture.node.text, line.substring(capture.from, type == NodeType.AHEAD ? line.length() : capture.to));
+                values.put(
+                        capture.node.text,
+                        line.substring(capture.from, type == NodeType.AHEAD ? line.length() : capture.to));
             }
         }
     }
@@ -103,14 +108,17 @@ final class LinePatternMatcher {
             case BRANCH, ONE_OF -> matchAlternative(format, node, position);
             case AHEAD -> matchRest(format, node, position);
             case CHAR -> matchRest(format, node, position + 1);
-            case INT, NUMBER -> matchRest(format, node, chargeSteps(position, numberEnd(position, node.type == NodeType.NUMBER)));
+            case INT, NUMBER ->
+                matchRest(format, node, chargeSteps(position, numberEnd(position, node.type == NodeType.NUMBER)));
             case UPPER -> matchRest(format, node, chargeSteps(position, upperEnd(position)));
             case CLASS -> matchRest(format, node, classEnd(position));
             case QUOTED -> matchRest(format, node, chargeSteps(position, CharScanner.quoteEnd(line, position)));
             case CSV -> matchRest(format, node, chargeSteps(position, csvEnd(position)));
-            case TIME -> matchRest(format, node, isInRun(position) ? -1 : format.timeEnd(line, position, timestampParser));
+            case TIME ->
+                matchRest(format, node, isInRun(position) ? -1 : format.timeEnd(line, position, timestampParser));
             case LEVEL -> matchRest(format, node, isInRun(position) ? -1 : format.levelEnd(line, position));
-            case PAIRS -> matchRest(format, node, position == line.length() || startsPair(position) ? line.length() : -1);
+            case PAIRS ->
+                matchRest(format, node, position == line.length() || startsPair(position) ? line.length() : -1);
         };
     }
 

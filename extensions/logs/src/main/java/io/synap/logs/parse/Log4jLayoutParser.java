@@ -56,7 +56,8 @@ final class Log4jLayoutParser {
     }
 
     /** Reads the key=value pairs that Logback writes between two dashes: {@code c.e.Shop -id="7"- message}. */
-    private static boolean applyHeaderWithPairs(LineColumnSplitter line, int loggerIndex, LogEntryBuilder entryBuilder) {
+    private static boolean applyHeaderWithPairs(
+            LineColumnSplitter line, int loggerIndex, LogEntryBuilder entryBuilder) {
         String text = line.line();
         int start = line.end(loggerIndex) + 2;
         int end = text.startsWith(" -", start - 2) ? text.indexOf("\"- ", start) + 1 : 0;
@@ -77,7 +78,8 @@ final class Log4jLayoutParser {
                 : line.is(index + 1, "-") || line.is(index + 1, "--") || line.is(index + 1, ":");
     }
 
-    private static boolean applyHeader(LineColumnSplitter line, int lastIndex, int springDashesIndex, LogEntryBuilder entryBuilder) {
+    private static boolean applyHeader(
+            LineColumnSplitter line, int lastIndex, int springDashesIndex, LogEntryBuilder entryBuilder) {
         line.applyTo(entryBuilder, lastIndex + 1);
         if (springDashesIndex > 0 && line.kind(springDashesIndex - 1) == Kind.NUMBER) {
             entryBuilder.field("pid", line.text(springDashesIndex - 1));

@@ -49,7 +49,8 @@ final class LogFormatDetector {
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
         entryBuilder.projectFormats = projectFormats;
         LogFormat format = projectFormats.find(entryBuilder.message, -1, matcher);
-        if ((format == null || format.firstLine == null) && !JsonLineParser.read(plain, 0, entryBuilder, timestampParser, true)) {
+        if ((format == null || format.firstLine == null)
+                && !JsonLineParser.read(plain, 0, entryBuilder, timestampParser, true)) {
             containers.unwrap(entryBuilder);
         }
         return entryBuilder;
@@ -59,7 +60,8 @@ final class LogFormatDetector {
     boolean isPaddedHeader(String line) {
         return CharScanner.at(line, 0) <= ' '
                 && CharScanner.isDigit(CharScanner.at(line, CharScanner.blanksEnd(line, 0)))
-                && (projectFormats.find(line, -1, matcher) != null || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
+                && (projectFormats.find(line, -1, matcher) != null
+                        || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
     }
 
     /** Whether the line is JSON or has a time in its header, other than the one that an entry of a block format still lacks. */
@@ -274,7 +276,8 @@ final class LogFormatDetector {
                 return true;
             }
             if (JsonLineParser.read(line, 0, entryBuilder, timestampParser, true)
-                    || (entryBuilder.isUnparsedLine() && applySyslog(SyslogMessage.ofProtocol(line, timestampParser), entryBuilder))) {
+                    || (entryBuilder.isUnparsedLine()
+                            && applySyslog(SyslogMessage.ofProtocol(line, timestampParser), entryBuilder))) {
                 continue;
             }
             columns.reset(line, ' ');
@@ -294,7 +297,8 @@ final class LogFormatDetector {
                 readFields(entryBuilder);
                 return true;
             }
-            return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser)) || depth > 0;
+            return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
+                    || depth > 0;
         }
         return true;
     }

@@ -291,7 +291,9 @@ final class LogHeaderSearch {
 
         LogEntryLevel level(String line) {
             int start = learnedDelimiter == 0 ? -1 : firstWord(line);
-            return start >= 0 && markBefore(line, start) == learnedDelimiter ? levelAt(line, start) : LogEntryLevel.UNKNOWN;
+            return start >= 0 && markBefore(line, start) == learnedDelimiter
+                    ? levelAt(line, start)
+                    : LogEntryLevel.UNKNOWN;
         }
 
         private static char markBefore(String line, int start) {

@@ -90,7 +90,8 @@ final class LogPrefixLearner {
 
     /** Serializes the state in base 36: six characters of counters, plus seven for each of up to 26 groups. */
     String save() {
-        StringBuilder saved = new StringBuilder(encodeTwoDigits(entries) + encodeTwoDigits(withoutTime) + encodeTwoDigits(withLateTime));
+        StringBuilder saved = new StringBuilder(
+                encodeTwoDigits(entries) + encodeTwoDigits(withoutTime) + encodeTwoDigits(withLateTime));
         groups.forEach((key, group) -> {
             LogPrefixLayout header = group.header();
             saved.append(Character.forDigit(key, RADIX))
@@ -173,7 +174,8 @@ final class LogPrefixLearner {
         if (group.lines == SAMPLE_LINES) {
             return false;
         }
-        LogPrefixStatistics prefixStatistics = group.prefixStatistics == null ? new LogPrefixStatistics() : group.prefixStatistics;
+        LogPrefixStatistics prefixStatistics =
+                group.prefixStatistics == null ? new LogPrefixStatistics() : group.prefixStatistics;
         group.prefixStatistics = prefixStatistics;
         prefixStatistics.add(line);
         if (prefixStatistics.lines() == SAMPLE_LINES) {

@@ -173,7 +173,9 @@ final class LogPrefixStatistics {
             }
             boolean isTagged = wordsMax == 0;
             boolean isTag = !isTagged && column.of(Kind.TAG) >= lines * TAG_RATIO_MIN;
-            if (isTagged ? isDominant(column.of(Kind.PUNCTUATION)) : isHeaderColumn(index, header.columns(), isTag, hasLevel)) {
+            if (isTagged
+                    ? isDominant(column.of(Kind.PUNCTUATION))
+                    : isHeaderColumn(index, header.columns(), isTag, hasLevel)) {
                 header = new LogPrefixLayout(
                         ' ', index + 1, isTag ? ':' : isDominant(column.dashes) && index > 0 ? '-' : ' ');
                 hasLevel |= isDominant(column.of(Kind.LEVEL));

@@ -22,7 +22,8 @@ public final class LogStreamParser {
     private static final int MESSAGE_LINES_MAX = 100;
 
     /** An entry and the index of its first line. */
-    private record Started(LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
+    private record Started(
+            LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
 
     private final ProgramOutput stdout;
     private final ProgramOutput stderr;
@@ -154,7 +155,8 @@ public final class LogStreamParser {
             int next = afterMessage(started, i);
             if (entryBuilder.message.isEmpty()) {
                 boolean isJoined = entryBuilder.secondLine.isEmpty() && next > i + 1;
-                entryBuilder.message = (isJoined ? programLine(started.get(i + 1), lines) : entryBuilder.secondLine).strip();
+                entryBuilder.message =
+                        (isJoined ? programLine(started.get(i + 1), lines) : entryBuilder.secondLine).strip();
             }
             parsed.add(entry(head, lines, next < started.size() ? started.get(next).line : lines.size()));
             i = next;
@@ -180,7 +182,10 @@ public final class LogStreamParser {
         Started head = started.get(index);
         int next = index + 1;
         LogEntryBuilder first = head.isRest ? head.output.last : head.entryBuilder;
-        if (head.isWhole || head.entryBuilder.hasNoHeader || head.entryBuilder.isOneLine || !head.output.writesHeaders(first)) {
+        if (head.isWhole
+                || head.entryBuilder.hasNoHeader
+                || head.entryBuilder.isOneLine
+                || !head.output.writesHeaders(first)) {
             return next;
         }
         for (; next < started.size(); next++) {
@@ -189,7 +194,8 @@ public final class LogStreamParser {
                     || each.output != head.output
                     || !each.entryBuilder.hasNoHeader
                     || MultilineDetector.isCrash(each.entryBuilder.unknownLine)
-                    || (each.entryBuilder.level != LogEntryLevel.UNKNOWN && first.level.compareTo(LogEntryLevel.WARN) < 0)) {
+                    || (each.entryBuilder.level != LogEntryLevel.UNKNOWN
+                            && first.level.compareTo(LogEntryLevel.WARN) < 0)) {
                 break;
             }
         }
@@ -277,7 +283,8 @@ public final class LogStreamParser {
     public String save() {
         // An upper-case letter means that the last line came from stderr.
         String orders = output == stderr ? "DM" : "dm";
-        return "" + output.multilineDetector.save() + orders.charAt(timestampParser.isDayFirst() ? 0 : 1) + prefixLearner.save();
+        return "" + output.multilineDetector.save() + orders.charAt(timestampParser.isDayFirst() ? 0 : 1)
+                + prefixLearner.save();
     }
 
     /** The estimated heap usage. */

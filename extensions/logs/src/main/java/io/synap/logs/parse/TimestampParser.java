@@ -39,7 +39,9 @@ public final class TimestampParser {
     /** The narrow no-break space that Java writes before AM and PM. */
     static final char NARROW_BLANK = '\u202F';
 
-    private static final String[] DATE_TIME_SEPARATORS = {"::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "};
+    private static final String[] DATE_TIME_SEPARATORS = {
+        "::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "
+    };
     private static final KeywordSet ORDINALS = new KeywordSet("st nd rd th");
     private static final int NONE = TimeZoneOffsets.NONE;
     private static final int WEEKDAYS = 12;
@@ -151,7 +153,8 @@ public final class TimestampParser {
             boolean isYear = skip(' ') && readDigits() == 4 && number >= 1970;
             if (isYear
                     && (shape == Shape.WEEKDAY
-                            || (peek() != ':' && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS_PER_SECOND)))) {
+                            || (peek() != ':'
+                                    && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS_PER_SECOND)))) {
                 year = number;
                 readZone();
             }
@@ -254,7 +257,8 @@ public final class TimestampParser {
             return name >= 0 && dateAfterMonth(name + 1);
         }
         skip(',');
-        boolean found = skip(' ') && (CharScanner.isDigit(peek()) ? dateFromDigits() : dateAfterMonth(readMonthOrWeekday() + 1));
+        boolean found = skip(' ')
+                && (CharScanner.isDigit(peek()) ? dateFromDigits() : dateAfterMonth(readMonthOrWeekday() + 1));
         shape = Shape.WEEKDAY;
         return found;
     }

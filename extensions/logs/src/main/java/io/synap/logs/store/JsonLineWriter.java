@@ -82,9 +82,7 @@ final class JsonLineWriter {
         int i = from;
         for (; i + Long.BYTES <= text.length; i += Long.BYTES) {
             long word = SwarByteSearch.at(text, i);
-            if (SwarByteSearch.hasBelow(word, ' ')
-                    || SwarByteSearch.has(word, '"')
-                    || SwarByteSearch.has(word, '\\')) {
+            if (SwarByteSearch.hasBelow(word, ' ') || SwarByteSearch.has(word, '"') || SwarByteSearch.has(word, '\\')) {
                 break;
             }
         }

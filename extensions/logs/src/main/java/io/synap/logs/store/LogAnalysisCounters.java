@@ -137,10 +137,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
         sink.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
         sink.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
         sink.counter("logs_checkpoints_total", "Checkpoints written by the worker.", checkpoints);
-        sink.counter(
-                "logs_worker_errors_total",
-                "Project reloads after a worker error.",
-                workerErrors);
+        sink.counter("logs_worker_errors_total", "Project reloads after a worker error.", workerErrors);
         sink.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
         sink.counter("logs_index_rebuilds_total", "How often the search index was lost or damaged.", indexRebuilds);
         sink.gauge("logs_index_bytes", "Size of the search index.", indexBytes);

@@ -66,7 +66,8 @@ public final class LogHistoryQuota implements AutoCloseable {
 
     /** Trims the rooms that exceed their max-min fair share. Blocks on the server. */
     public void enforce() {
-        long remainingBytes = store.settings().history().bytesMax().orElse(store.history().diskBytes() / DISK_DIVISOR);
+        long remainingBytes =
+                store.settings().history().bytesMax().orElse(store.history().diskBytes() / DISK_DIVISOR);
         List<Room> rooms = roomsBySize();
         store.counters().historyBytesMax.set(remainingBytes);
         long used = 0;

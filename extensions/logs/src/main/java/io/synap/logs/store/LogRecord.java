@@ -250,7 +250,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                     senderLabels = new LokiStreamLabels(
                             Collections.unmodifiableSortedMap(new TreeMap<>(CompressedJsonLines.readMembers(json))),
                             senderLabels.metadata());
-                case "metadata" -> senderLabels = new LokiStreamLabels(senderLabels.labels(), CompressedJsonLines.readMembers(json));
+                case "metadata" ->
+                    senderLabels = new LokiStreamLabels(senderLabels.labels(), CompressedJsonLines.readMembers(json));
                 default -> json.skipChildren();
             }
         }

@@ -35,7 +35,9 @@ public record ProjectLogFormats(String json) {
 
     /** Estimates the compiled size. Each space or percent sign in a pattern creates up to two nodes of 300 bytes. */
     private static int heapBytes(String json) {
-        return json.chars().map(character -> character == ' ' || character == '%' ? 600 : 32).sum();
+        return json.chars()
+                .map(character -> character == ' ' || character == '%' ? 600 : 32)
+                .sum();
     }
 
     /** @throws SynapException PROJECT_NOT_FOUND */
@@ -78,8 +80,9 @@ public record ProjectLogFormats(String json) {
     }
 
     public ProjectLogFormats without(String name) {
-        List<LogFormatDefinition> rest =
-                definitions().stream().filter(definition -> !definition.name().equals(name)).toList();
+        List<LogFormatDefinition> rest = definitions().stream()
+                .filter(definition -> !definition.name().equals(name))
+                .toList();
         return rest.isEmpty() ? NONE : new ProjectLogFormats(new String(SnakeCaseJson.write(rest), UTF_8));
     }
 }

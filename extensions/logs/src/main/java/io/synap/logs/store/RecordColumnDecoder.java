@@ -109,7 +109,8 @@ final class RecordColumnDecoder {
         int count = labels.readVarintBelow(attributesLeft + 2);
         if (count > 0) {
             senderLabels = new LokiStreamLabels(
-                    Collections.unmodifiableSortedMap(new TreeMap<>(readStringMap(count - 1))), senderLabels.metadata());
+                    Collections.unmodifiableSortedMap(new TreeMap<>(readStringMap(count - 1))),
+                    senderLabels.metadata());
         }
         count = labels.readVarintBelow(attributesLeft + 2);
         if (count > 0) {

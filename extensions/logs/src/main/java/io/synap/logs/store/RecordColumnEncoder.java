@@ -211,8 +211,10 @@ final class RecordColumnEncoder {
         int start = needle.isEmpty() ? -1 : text.indexOf(needle);
         for (int attempt = 0; start >= 0 && attempt < 8; attempt++, start = text.indexOf(needle, start + 1)) {
             int end = start + needle.length();
-            boolean isFree =
-                    !isWordPart(text, start - 1) && !isWordPart(text, end) && !isInsideTimestamp(start) && !isInsideTimestamp(end);
+            boolean isFree = !isWordPart(text, start - 1)
+                    && !isWordPart(text, end)
+                    && !isInsideTimestamp(start)
+                    && !isInsideTimestamp(end);
             for (int i = first; i < markCount && isFree; i += 2) {
                 isFree = end <= position(marks[i]) || start >= position(marks[i + 1]);
             }

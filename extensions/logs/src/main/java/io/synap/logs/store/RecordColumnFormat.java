@@ -81,7 +81,15 @@ final class RecordColumnFormat {
             }
             LogEntryLevel level = LogRecord.level(texts.readString());
             return new Shape(
-                    format, level, texts.readString(), ids.readString(), texts.readString(), lines, (flags & 1) != 0, flags >> 1, names);
+                    format,
+                    level,
+                    texts.readString(),
+                    ids.readString(),
+                    texts.readString(),
+                    lines,
+                    (flags & 1) != 0,
+                    flags >> 1,
+                    names);
         }
 
         boolean has(int slot) {

@@ -69,7 +69,8 @@ class LogFormatTableTest {
                 && (parts[1].startsWith("*")
                         ? entry.message().contains(parts[1].substring(1))
                         : entry.message().equals(parts[1]))
-                && entry.timeNanos() / EpochTime.NANOS_PER_SECOND == (parts[2].contains("time=none") ? 0 : TIME.getEpochSecond())
+                && entry.timeNanos() / EpochTime.NANOS_PER_SECOND
+                        == (parts[2].contains("time=none") ? 0 : TIME.getEpochSecond())
                 && Stream.of(parts[2].split(" ", -1))
                         .map(pair -> pair.split("=", 2))
                         .allMatch(pair -> pair.length == 1 || pair[1].equals(values.get(pair[0])));

@@ -17,7 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LogFormatsTest {
-    private static final long NANOS = Instant.parse("2026-02-01T12:00:00Z").getEpochSecond() * EpochTime.NANOS_PER_SECOND;
+    private static final long NANOS =
+            Instant.parse("2026-02-01T12:00:00Z").getEpochSecond() * EpochTime.NANOS_PER_SECOND;
     private static final Map<String, String> LEVELS = Map.of("*", "info", "X*", "error");
 
     private static LogFormats format(String pattern, String timeLayout, String entryStart) {

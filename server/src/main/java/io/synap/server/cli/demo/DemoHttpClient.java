@@ -52,7 +52,9 @@ final class DemoHttpClient {
             }
             if (isRetry) {
                 reporter.accept(String.format(
-                        Locale.ROOT, "traffic resumed after %.1f s of retries", (System.nanoTime() - startNanos) / 1e9));
+                        Locale.ROOT,
+                        "traffic resumed after %.1f s of retries",
+                        (System.nanoTime() - startNanos) / 1e9));
             }
             boolean wasApplied = isRetry && response.statusCode() == 409;
             if (response.statusCode() >= 400 && !wasApplied) {
@@ -64,7 +66,8 @@ final class DemoHttpClient {
 
     private HttpResponse<String> attempt(String method, String path, String body)
             throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + members.get(memberIndex) + "/api/v1" + path))
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://" + members.get(memberIndex) + "/api/v1" + path))
                 .timeout(REQUEST_TIMEOUT)
                 .header(
                         "Content-Type",

@@ -48,7 +48,11 @@ public final class DiscoveryMaintenance {
 
     /** Starts the maintenance loop on a thread of the RPC client. The loop stops with that client's threads. */
     public static void start(
-            SynapConfig config, ClusterMember self, RaftGroupClient raftClient, ShardGroupRpcClient rpc, ClusterGrid grid)
+            SynapConfig config,
+            ClusterMember self,
+            RaftGroupClient raftClient,
+            ShardGroupRpcClient rpc,
+            ClusterGrid grid)
             throws IOException {
         if (config.grid().group().equals(GridConfig.FIRST_GROUP)) {
             ShardGroupNameRegistry.serve(rpc, raftClient);
@@ -87,7 +91,8 @@ public final class DiscoveryMaintenance {
         boolean bootstraps = storedMembers != null
                 && storedMembers.bootstraps()
                 && ShardGroupNameRegistry.storedGroupNumber(node) == ShardGroupTopology.FIRST;
-        DiscoveredMembers current = new DiscoveredMembers(groupName, bootstraps, raftClient.otherMembers("")).including(self);
+        DiscoveredMembers current =
+                new DiscoveredMembers(groupName, bootstraps, raftClient.otherMembers("")).including(self);
         if (!current.equals(storedMembers)) {
             current.write(directory);
             storedMembers = current;
@@ -99,7 +104,10 @@ public final class DiscoveryMaintenance {
                 && node.role() == ReplicationRole.PRIMARY
                 && !ShardGroupNameClient.isRegistered(node)) {
             GroupDiscovery.registry(grid, raftClient).register(groupName, node);
-            LOG.info("the group {} is group {} of the cluster", groupName, ShardGroupNameRegistry.storedGroupNumber(node));
+            LOG.info(
+                    "the group {} is group {} of the cluster",
+                    groupName,
+                    ShardGroupNameRegistry.storedGroupNumber(node));
         }
     }
 }

@@ -69,7 +69,8 @@ public final class GroupDiscovery {
             boolean isLate = System.nanoTime() - startNanos > GRACE_NANOS;
             try {
                 DiscoveredMembers discovered = tryDiscover();
-                LOG.info("this node {} {}", discovered.bootstraps() ? "forms the group" : "joins", discovered.members());
+                LOG.info(
+                        "this node {} {}", discovered.bootstraps() ? "forms the group" : "joins", discovered.members());
                 return discovered;
             } catch (IOException e) {
                 String reason = String.valueOf(e.getMessage());

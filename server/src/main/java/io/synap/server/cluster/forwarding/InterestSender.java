@@ -162,8 +162,9 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
     }
 
     private synchronized List<Waiter> takeWaiters(long acknowledgedKeys) {
-        List<Waiter> taken =
-                waiters.stream().takeWhile(waiter -> waiter.keyCount <= acknowledgedKeys).toList();
+        List<Waiter> taken = waiters.stream()
+                .takeWhile(waiter -> waiter.keyCount <= acknowledgedKeys)
+                .toList();
         waiters.subList(0, taken.size()).clear();
         return taken;
     }

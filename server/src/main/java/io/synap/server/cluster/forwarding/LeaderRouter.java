@@ -110,8 +110,11 @@ public final class LeaderRouter {
         this.context = context;
         LeaderTracker leaderTracker = node.leadership();
         if (leaderTracker != null) {
-            leaderTracker.onLeader(name -> context.runOnContext(changed -> abortRequestsToFormerLeaders(ShardGroupTopology.OWN, name)));
-            node.groups().onLeader(leader -> context.runOnContext(changed -> abortRequestsToFormerLeaders(leader.group(), leader.name())));
+            leaderTracker.onLeader(name ->
+                    context.runOnContext(changed -> abortRequestsToFormerLeaders(ShardGroupTopology.OWN, name)));
+            node.groups()
+                    .onLeader(leader -> context.runOnContext(
+                            changed -> abortRequestsToFormerLeaders(leader.group(), leader.name())));
             Runnable wake = () -> context.runOnContext(changed -> runPendingRetries());
             leaderTracker.onChange(wake);
             node.onServingChange(0, wake);
@@ -141,7 +144,8 @@ public final class LeaderRouter {
 
     private void abortRequestsToFormerLeaders(int group, String leader) {
         Objects.requireNonNull(node.leadership()).sessionClient().leaderChanged(group, leader);
-        abortMatching(request -> request.leader.group() == group && !request.leader.name().equals(leader));
+        abortMatching(request ->
+                request.leader.group() == group && !request.leader.name().equals(leader));
     }
 
     /** Aborts the in-flight requests to groups that have had no leader for too long. */
@@ -287,7 +291,11 @@ public final class LeaderRouter {
 
     /** Opens a connection to a port of the leader. */
     public void connect(
-            Server leader, int port, @Nullable ClientSSLOptions sslOptions, Consumer<NetSocket> onSuccess, Runnable retry) {
+            Server leader,
+            int port,
+            @Nullable ClientSSLOptions sslOptions,
+            Consumer<NetSocket> onSuccess,
+            Runnable retry) {
         NetClient netClient = client;
         if (netClient == null) {
             NetClientOptions options =
@@ -302,7 +310,8 @@ public final class LeaderRouter {
                 .setSsl(sslOptions != null)
                 .setSslOptions(sslOptions);
         // Without a handler, Vert.x logs the reset by a killed leader as an error.
-        Future<NetSocket> opening = netClient.connect(address)
+        Future<NetSocket> opening = netClient
+                .connect(address)
                 .map(socket -> socket.exceptionHandler(error -> {
                     LOG.debug("a connection to the leader has failed", error);
                     var _ = socket.close();
@@ -314,7 +323,8 @@ public final class LeaderRouter {
      * Passes the opened resource to {@code onSuccess}, or runs {@code retry} after a failure or timeout. A resource
      * that opens after the timeout is closed.
      */
-    public static <T> void openWithTimeout(Future<T> opening, Consumer<T> onSuccess, Function<T, Future<?>> closer, Runnable retry) {
+    public static <T> void openWithTimeout(
+            Future<T> opening, Consumer<T> onSuccess, Function<T, Future<?>> closer, Runnable retry) {
         opening.timeout(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS).onComplete(onSuccess::accept, error -> {
             LOG.debug("the leader cannot be reached", error);
             opening.onSuccess(lateResource -> {

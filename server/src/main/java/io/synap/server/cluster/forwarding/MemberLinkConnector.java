@@ -114,13 +114,15 @@ public final class MemberLinkConnector implements MemberLinks.Client {
         }
         // With slow disks, entries keep arriving, but each is some seconds old.
         cutOff = unlinked
-                || (nowNanos - lastContactNanos > CUT_OFF_NANOS && leaderTracker.stalenessMillis() > LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+                || (nowNanos - lastContactNanos > CUT_OFF_NANOS
+                        && leaderTracker.stalenessMillis() > LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
     private void update() {
         checkContact(System.nanoTime());
         Server leader = leaderTracker.leader();
-        Server desiredTarget = leader == null || leader.name().equals(leaderTracker.self()) || !isEnabled() ? null : leader;
+        Server desiredTarget =
+                leader == null || leader.name().equals(leaderTracker.self()) || !isEnabled() ? null : leader;
         if (!Objects.equals(desiredTarget, target)) {
             if (link != null) {
                 link.closeNow();
@@ -128,10 +130,11 @@ public final class MemberLinkConnector implements MemberLinks.Client {
             target = desiredTarget;
             long attempt = ++latestAttempt;
             if (desiredTarget != null) {
-                dialer.apply(desiredTarget).onComplete(socket -> onSocketOpened(socket, desiredTarget, attempt), error -> {
-                    LOG.debug("no member link to {}", desiredTarget.name(), error);
-                    onLinkLost(attempt);
-                });
+                dialer.apply(desiredTarget)
+                        .onComplete(socket -> onSocketOpened(socket, desiredTarget, attempt), error -> {
+                            LOG.debug("no member link to {}", desiredTarget.name(), error);
+                            onLinkLost(attempt);
+                        });
             }
         }
         fence.advance();

@@ -104,7 +104,8 @@ final class ReadFence implements MemberLink.Handler {
      * Completes the waiters once this node has applied the leader's sequences. It polls, so that the apply thread does
      * no work for readers.
      */
-    private void awaitApplied(List<WaiterBatch> waiters, ShardSequenceVector sequences, long leaderTime, long pauseNanos) {
+    private void awaitApplied(
+            List<WaiterBatch> waiters, ShardSequenceVector sequences, long leaderTime, long pauseNanos) {
         waiters.removeIf(WaiterBatch::failIfOverdue);
         if (node.role() != ReplicationRole.LOADING
                 && sequences.isWithin(node.sequences())
@@ -112,7 +113,10 @@ final class ReadFence implements MemberLink.Handler {
             waiters.forEach(batch -> batch.future.complete(leaderTime));
         } else if (!waiters.isEmpty()) {
             long nextPauseNanos = Math.min(POLL_NANOS_MAX, pauseNanos * 5 / 4);
-            var _ = loop.schedule(() -> awaitApplied(waiters, sequences, leaderTime, nextPauseNanos), pauseNanos, TimeUnit.NANOSECONDS);
+            var _ = loop.schedule(
+                    () -> awaitApplied(waiters, sequences, leaderTime, nextPauseNanos),
+                    pauseNanos,
+                    TimeUnit.NANOSECONDS);
         }
     }
 

@@ -30,7 +30,8 @@ public final class GridSeeds {
     public static String diagnose(GridConfig config) {
         String clusterSetting = "grid.cluster (" + config.cluster() + ")";
         if (config.kubernetesService().isPresent()) {
-            return "check grid.kubernetes_service, the permission to list its endpointslices, grid.port and " + clusterSetting;
+            return "check grid.kubernetes_service, the permission to list its endpointslices, grid.port and "
+                    + clusterSetting;
         }
         if (config.multicast().isPresent()) {
             return "check that the network forwards grid.multicast, and " + clusterSetting;

@@ -171,8 +171,10 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     }
 
     private synchronized void updateDirectory(Collection<String> entries) {
-        List<Entry> signed =
-                entries.stream().map(signer::decodeEntry).flatMap(Optional::stream).toList();
+        List<Entry> signed = entries.stream()
+                .map(signer::decodeEntry)
+                .flatMap(Optional::stream)
+                .toList();
         int foreign = entries.size() - signed.size();
         if (foreign > foreignNodes) {
             LOG.warn("nodes of the grid that are ignored, because they have another replication secret: {}", foreign);
@@ -180,7 +182,8 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
         foreignNodes = foreign;
         Map<Long, Peer> nextPeers = new HashMap<>();
         for (Entry entry : signed) {
-            AtomicLong lastSequence = Objects.requireNonNullElseGet(lastSequences.get(entry.incarnation()), AtomicLong::new);
+            AtomicLong lastSequence =
+                    Objects.requireNonNullElseGet(lastSequences.get(entry.incarnation()), AtomicLong::new);
             lastSequences.putLast(entry.incarnation(), lastSequence);
             nextPeers.put(entry.incarnation(), new Peer(entry.node(), lastSequence));
         }

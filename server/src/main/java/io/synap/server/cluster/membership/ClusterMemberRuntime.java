@@ -141,12 +141,17 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         this.historyFiles = storage().historyFiles();
         this.leaderTracker = Objects.requireNonNull(node.leadership());
         this.divergenceDetector = new DivergenceDetector(
-                dependencies.raftClient(), node, log, leaderTracker, member -> submitRoleChange(() -> startFullSync(member, true)));
-        this.capabilitiesCache =
-                new MemberCapabilitiesCache(dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
+                dependencies.raftClient(),
+                node,
+                log,
+                leaderTracker,
+                member -> submitRoleChange(() -> startFullSync(member, true)));
+        this.capabilitiesCache = new MemberCapabilitiesCache(
+                dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
         this.poller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
         this.transfer = new LeadershipTransfer(node, log, capabilitiesCache);
-        this.shardGroupRpcServer = new ShardGroupRpcServer(node, dependencies.raftClient(), storage().log());
+        this.shardGroupRpcServer = new ShardGroupRpcServer(
+                node, dependencies.raftClient(), storage().log());
     }
 
     /** Starts the Raft node and the background threads, and joins the cluster. */
@@ -205,7 +210,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         try {
             while (!closing.await(LEADER_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
                 ClusterStatus status = leaderTracker.leader() == null ? null : status();
-                leaderTracker.setLeaderUnreachable(status != null && status.leader().isEmpty());
+                leaderTracker.setLeaderUnreachable(
+                        status != null && status.leader().isEmpty());
                 if (status != null) {
                     status.members().forEach(this::logIfReachableAgain);
                     transferIfDiskIsBad(status);
@@ -391,7 +397,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             if (closing.await(currentRaftNode.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
                 return;
             }
-            LOG.info("this server leads the cluster, in term {} (member {}, group {})", term, name(), node.groups().ownGroup());
+            LOG.info(
+                    "this server leads the cluster, in term {} (member {}, group {})",
+                    term,
+                    name(),
+                    node.groups().ownGroup());
             log.becomeLeader(term, currentRaftNode);
             leaderTracker.sessionClient().setLeadingTerm(term);
             // Force a commit, because other nodes can join only after an entry has been committed.
@@ -425,7 +435,12 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     private void stepDown(Throwable reason) {
-        LOG.warn("this server steps down as the leader, and loads its data again: {} (member {}, group {}, term {})", reason.getMessage(), name(), node.groups().ownGroup(), log.term());
+        LOG.warn(
+                "this server steps down as the leader, and loads its data again: {} (member {}, group {}, term {})",
+                reason.getMessage(),
+                name(),
+                node.groups().ownGroup(),
+                log.term());
         if (node.role() == ReplicationRole.PRIMARY) {
             node.become(ReplicationRole.LOADING);
         }
@@ -475,10 +490,19 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             String host = dependencies.raftClient().member(member).host();
             ReplicaOfState replicaState = new ReplicaOfState(host + ":" + port, "", true, ShardSequenceVector.ZERO);
             if (diverged) {
-                LOG.info("this server quarantines its data in a folder damaged-…, and starts a full sync from {} (member {}, group {})", member, name(), node.groups().ownGroup());
+                LOG.info(
+                        "this server quarantines its data in a folder damaged-…, and starts a full sync from {}"
+                                + " (member {}, group {})",
+                        member,
+                        name(),
+                        node.groups().ownGroup());
                 FullSyncReceiver.quarantine(storage().files(), storage().directory(), replicaState, node.clock());
             } else {
-                LOG.info("this server is too far behind, and starts a full sync from {} (member {}, group {})", member, name(), node.groups().ownGroup());
+                LOG.info(
+                        "this server is too far behind, and starts a full sync from {} (member {}, group {})",
+                        member,
+                        name(),
+                        node.groups().ownGroup());
                 dependencies.persistence().storeReplicaOfState(replicaState);
             }
             dependencies.restart().run();
@@ -503,7 +527,12 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public void onLeaderChanged(@Nullable String name, long term) {
-            LOG.info("the leader of the cluster is {} (member {}, group {}, term {})", name == null ? "not known" : name, name(), node.groups().ownGroup(), term);
+            LOG.info(
+                    "the leader of the cluster is {} (member {}, group {}, term {})",
+                    name == null ? "not known" : name,
+                    name(),
+                    node.groups().ownGroup(),
+                    term);
             leaderTracker.setLeader(name);
             node.setPrimaryAddress(null);
             if (name != null) {

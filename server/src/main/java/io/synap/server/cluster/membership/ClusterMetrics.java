@@ -33,11 +33,12 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
             }
             points.add(placements.stream().filter(ShardPlacement::isSuperseded).count(), "state", "superseded");
         });
-        families.gauge("cluster_group_answers", "Whether this member can reach the leader of another shard group.", points -> {
-            for (int group : node.groups().others()) {
-                points.add(node.groups().leader(group) == null ? 0 : 1, "group", Integer.toString(group));
-            }
-        });
+        families.gauge(
+                "cluster_group_answers", "Whether this member can reach the leader of another shard group.", points -> {
+                    for (int group : node.groups().others()) {
+                        points.add(node.groups().leader(group) == null ? 0 : 1, "group", Integer.toString(group));
+                    }
+                });
         families.gauge("cluster_group_feature_level", "Feature level that another group has reported.", points -> {
             for (int group : node.groups().others()) {
                 points.add(node.groups().featureLevel(group), "group", Integer.toString(group));
@@ -73,10 +74,7 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
             return;
         }
         collectHandovers(families);
-        families.gauge(
-                "cluster_term",
-                "Current Raft term of this member.",
-                points -> points.add(status.term()));
+        families.gauge("cluster_term", "Current Raft term of this member.", points -> points.add(status.term()));
         families.counter(
                 "cluster_leader_changes_total",
                 "Leader changes that this member has observed.",
@@ -92,11 +90,15 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
         if (!status.leader().equals(membership.name())) {
             return;
         }
-        families.gauge("cluster_member_answers", "Whether the leader can reach a member. Reported by the leader.", points -> {
-            for (ClusterStatus.MemberProgress progress : status.members()) {
-                points.add(progress.reachable() ? 1 : 0, "member", progress.member().name());
-            }
-        });
+        families.gauge(
+                "cluster_member_answers", "Whether the leader can reach a member. Reported by the leader.", points -> {
+                    for (ClusterStatus.MemberProgress progress : status.members()) {
+                        points.add(
+                                progress.reachable() ? 1 : 0,
+                                "member",
+                                progress.member().name());
+                    }
+                });
         families.counter(
                 "cluster_differences_total",
                 "Divergence reports from a member whose data differs. Reported by the leader.",
@@ -112,7 +114,8 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
                 points -> {
                     for (ClusterStatus.MemberProgress progress : status.members()) {
                         if (progress.lag() >= 0) {
-                            points.add(progress.lag(), "member", progress.member().name());
+                            points.add(
+                                    progress.lag(), "member", progress.member().name());
                         }
                     }
                 });

@@ -53,7 +53,8 @@ final class ClusterTimeResolver {
      */
     static void resolve(NodeClock clock, List<ClusterMember> others, TimeRpc rpc) throws IOException {
         if (clock.clusterTime().estimated()) {
-            clock.follow(choose(new TimeSample(clock.clusterTime()), others, rpc).extrapolateTo(System.nanoTime()), 0);
+            clock.follow(
+                    choose(new TimeSample(clock.clusterTime()), others, rpc).extrapolateTo(System.nanoTime()), 0);
         }
     }
 
@@ -86,7 +87,8 @@ final class ClusterTimeResolver {
         if (2 * estimates.size() <= others.size() + 1) {
             throw new IOException("it does not know the time of the cluster, and no majority answers");
         }
-        estimates.sort(Comparator.comparingLong(sample -> sample.extrapolateTo(ownSample.receivedNanos()).stateMillis()));
+        estimates.sort(Comparator.comparingLong(
+                sample -> sample.extrapolateTo(ownSample.receivedNanos()).stateMillis()));
         return estimates.get((estimates.size() - 1) / 2);
     }
 }

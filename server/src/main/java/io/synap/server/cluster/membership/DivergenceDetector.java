@@ -205,8 +205,10 @@ final class DivergenceDetector implements AutoCloseable {
         int matching = 0;
         for (ClusterMember other : others) {
             try {
-                matching +=
-                        raftClient.reportDivergence(other.name(), leaderTracker.self(), failedCheck.term(), failedCheck.number()) ? 1 : 0;
+                matching += raftClient.reportDivergence(
+                                other.name(), leaderTracker.self(), failedCheck.term(), failedCheck.number())
+                        ? 1
+                        : 0;
             } catch (IOException e) {
                 LOG.debug("{} does not say whether its data differs", other.name(), e);
             }

@@ -146,7 +146,8 @@ final class LeadershipTransfer {
                         diskLatencies.ownMillis());
         awaitDependents(startNanos + NOTIFY_TIMEOUT_NANOS);
         // The commit needs the flush that is running and at least one more.
-        boolean useShortTimeout = request.reason() == Reason.SHUTDOWN || 2 * diskLatencies.ownMillis() > SLOW_COMMIT_TIMEOUT_MILLIS;
+        boolean useShortTimeout =
+                request.reason() == Reason.SHUTDOWN || 2 * diskLatencies.ownMillis() > SLOW_COMMIT_TIMEOUT_MILLIS;
         boolean committed = log.prepareTransfer(useShortTimeout ? COMMIT_TIMEOUT_MILLIS : SLOW_COMMIT_TIMEOUT_MILLIS);
         // The LeaderStallWatchdog can have ended the leadership during the wait.
         boolean isStillLeader = committed || raftNode.status().leader().equals(status.leader());
@@ -210,7 +211,8 @@ final class LeadershipTransfer {
     /** Returns the eligible successors in order of preference. */
     private List<String> selectSuccessors(ClusterStatus status, Request request, MemberDiskLatencies diskLatencies)
             throws IOException {
-        List<String> candidates = request.reason() == Reason.DRAIN ? votersInRoundRobinOrder(status) : status.successors();
+        List<String> candidates =
+                request.reason() == Reason.DRAIN ? votersInRoundRobinOrder(status) : status.successors();
         List<String> voters = candidates.stream()
                 .filter(name -> request.reason() != Reason.SLOW_DISK
                         || diskLatencies.fasterQuorum().contains(name))

@@ -79,7 +79,10 @@ final class MemberCapabilitiesCache {
     boolean isFromLargerMember(long usedBytes) {
         capabilitiesByMember.keySet().retainAll(otherNames());
         long ownLimitBytes = own().memoryBytesMax();
-        return capabilitiesByMember.values().stream().anyMatch(capabilities -> MemberCapabilities.isMoreMemory(capabilities.memoryBytesMax(), ownLimitBytes))
-                || (!capabilitiesByMember.keySet().containsAll(otherNames()) && MemberCapabilities.isMoreMemory(usedBytes, ownLimitBytes));
+        return capabilitiesByMember.values().stream()
+                        .anyMatch(capabilities ->
+                                MemberCapabilities.isMoreMemory(capabilities.memoryBytesMax(), ownLimitBytes))
+                || (!capabilitiesByMember.keySet().containsAll(otherNames())
+                        && MemberCapabilities.isMoreMemory(usedBytes, ownLimitBytes));
     }
 }

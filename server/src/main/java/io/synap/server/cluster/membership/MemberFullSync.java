@@ -110,8 +110,10 @@ public final class MemberFullSync implements AutoCloseable {
             leaderTracker.start();
             while (awaitPoll()) {
                 isAccepted |= isStreamingFromMember();
-                SpareLeaderTracker.LeaderView view = leaderTracker.poll(storage().sequences(), isAccepted);
-                if (isStale(view) || System.nanoTime() - lastCheckNanos > TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS)) {
+                SpareLeaderTracker.LeaderView view =
+                        leaderTracker.poll(storage().sequences(), isAccepted);
+                if (isStale(view)
+                        || System.nanoTime() - lastCheckNanos > TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS)) {
                     switchSourceIfLost(view);
                     lastCheckNanos = System.nanoTime();
                 }
@@ -197,7 +199,8 @@ public final class MemberFullSync implements AutoCloseable {
      * rejoin even if its source is lost.
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
-        return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient.id()));
+        return isStreamingFromMember()
+                || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient.id()));
     }
 
     private boolean hasCaughtUpWith(MemberStatus member) {
@@ -220,7 +223,11 @@ public final class MemberFullSync implements AutoCloseable {
         }
         if (!hasLoggedStandby && !status.leader().isEmpty()) {
             LOG.info(
-                    "this server stands by as a spare, beside {} (member {}, group {}, term {})", Plural.of(status.voters().size(), "voter"), self, node.groups().ownGroup(), status.term());
+                    "this server stands by as a spare, beside {} (member {}, group {}, term {})",
+                    Plural.of(status.voters().size(), "voter"),
+                    self,
+                    node.groups().ownGroup(),
+                    status.term());
             hasLoggedStandby = true;
         }
         return false;
@@ -352,11 +359,16 @@ public final class MemberFullSync implements AutoCloseable {
         // Sync first: the stored applied index must cover only data that is on disk.
         storage().log().awaitSynced(storage().log().appended());
         // Without a leader the index can be that of a member that lags, and precede the Raft log of this voter.
-        if (status.member(self).isEmpty() || !RaftNode.hasAppliedAfter(storage(), raftClient.id(), appliedIndex.index())) {
+        if (status.member(self).isEmpty()
+                || !RaftNode.hasAppliedAfter(storage(), raftClient.id(), appliedIndex.index())) {
             RaftNode.installConfiguration(storage(), raftClient.id(), self, appliedIndex, status);
             appliedIndex.write(storage().files(), storage().directory());
         }
-        LOG.info("this server has the data of the cluster, and restarts as a voter (member {}, group {}, term {})", self, node.groups().ownGroup(), status.term());
+        LOG.info(
+                "this server has the data of the cluster, and restarts as a voter (member {}, group {}, term {})",
+                self,
+                node.groups().ownGroup(),
+                status.term());
         storeAndRestart(persistence.replicaOfState().withPrimary("", false));
     }
 

@@ -94,7 +94,9 @@ final class MemberStatusPoller implements AutoCloseable {
      */
     private void pollLiveMembers() {
         try {
-            for (long seconds = 0; !closing.await(FAST_INTERVAL_SECONDS, TimeUnit.SECONDS); seconds += FAST_INTERVAL_SECONDS) {
+            for (long seconds = 0;
+                    !closing.await(FAST_INTERVAL_SECONDS, TimeUnit.SECONDS);
+                    seconds += FAST_INTERVAL_SECONDS) {
                 List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());
                 if (seconds % INTERVAL_SECONDS == 0
                         || leaderTracker.servers().size() <= others.size()

@@ -87,8 +87,8 @@ public final class ReplicatedSettingsStore {
 
     private boolean commit(GlobalStateSync sync, Map<String, String> changes, long beginNanos)
             throws IOException, InterruptedException {
-        boolean committed =
-                (sync.isFirstGroup() || sync.isEnabled()) && send(sync, liveSettings.withTimestamps(changes), true, beginNanos);
+        boolean committed = (sync.isFirstGroup() || sync.isEnabled())
+                && send(sync, liveSettings.withTimestamps(changes), true, beginNanos);
         if (!committed) {
             LOG.warn(
                     "{} holds only on this member until the cluster has feature level {}",
@@ -108,7 +108,8 @@ public final class ReplicatedSettingsStore {
                 return false;
             }
         }
-        long timeoutMillis = LeaderTracker.LEADER_WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+        long timeoutMillis =
+                LeaderTracker.LEADER_WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
         Supplier<byte[]> attempt = RpcAttempts.newRequest();
         try {
             Map<String, TimedValue> committed =
@@ -129,8 +130,7 @@ public final class ReplicatedSettingsStore {
             if (e.code() == ErrorCode.NO_LEADER) {
                 // NO_LEADER would promise that nothing has changed, but an attempt that timed out can still reach the
                 // leader.
-                throw new SynapException(
-                        ErrorCode.LEADER_LOST, e.getMessage() + "; the change may still take effect");
+                throw new SynapException(ErrorCode.LEADER_LOST, e.getMessage() + "; the change may still take effect");
             }
             throw e;
         }
@@ -142,7 +142,9 @@ public final class ReplicatedSettingsStore {
      */
     private static int requiredFeatureLevel(Map<String, TimedValue> changes) {
         String policy = changes.getOrDefault("memory.policy", TimedValue.NONE).text();
-        return GATED_EVICTION_POLICIES.matcher(policy).find() ? FeatureLevel.EVICTION_POLICIES : FeatureLevel.SHARED_STATE;
+        return GATED_EVICTION_POLICIES.matcher(policy).find()
+                ? FeatureLevel.EVICTION_POLICIES
+                : FeatureLevel.SHARED_STATE;
     }
 
     private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
@@ -234,7 +236,9 @@ public final class ReplicatedSettingsStore {
     private static Map<String, TimedValue> read(DataInputStream in) throws IOException {
         Map<String, TimedValue> values = new TreeMap<>();
         for (int remaining = in.readInt(); remaining > 0; remaining--) {
-            values.put(ShardGroupRpcCodec.readString(in), new TimedValue(ShardGroupRpcCodec.readString(in), in.readLong()));
+            values.put(
+                    ShardGroupRpcCodec.readString(in),
+                    new TimedValue(ShardGroupRpcCodec.readString(in), in.readLong()));
         }
         return values;
     }

@@ -63,7 +63,8 @@ public record Rebalance(
     /** Returns a copy with another plan for the remaining work. Finished moves are kept. */
     Rebalance replanned(RebalancePlan nextPlan) {
         Stream<Move> ended = plan.moves().stream().filter(plannedMove -> plannedMove.state() != MoveState.PENDING);
-        return withPlan(nextPlan.withMoves(Stream.concat(ended, nextPlan.moves().stream()).toList()));
+        return withPlan(nextPlan.withMoves(
+                Stream.concat(ended, nextPlan.moves().stream()).toList()));
     }
 
     /** Returns a copy without pending moves, which makes the coordinator plan again. */

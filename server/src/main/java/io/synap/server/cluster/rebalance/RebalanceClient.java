@@ -60,7 +60,8 @@ public final class RebalanceClient {
                 return RebalanceCodec.read(ShardGroupRpcClient.bodyOf(coordinator.call(rpcName, body)));
             } catch (RpcRefusedException e) {
                 ShardGroupTopology topology = clientFactory.node().groups();
-                if (topology.recognition().isCopy() || topology.allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
+                if (topology.recognition().isCopy()
+                        || topology.allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
                     throw e;
                 }
                 throw new SynapException(
@@ -68,8 +69,7 @@ public final class RebalanceClient {
                         "a rebalance needs feature level " + FeatureLevel.REBALANCE + " in group 1; upgrade it");
             } catch (IOException e) {
                 if (System.nanoTime() - deadline > 0) {
-                    throw new SynapException(
-                            ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
+                    throw new SynapException(ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }

@@ -115,10 +115,11 @@ public final class RebalanceCoordinator {
             return respond(new Rebalance(0, State.PLANNED, false, groupNumbers, drainedGroups, plan, ""));
         }
         State state = plan.moves().isEmpty() && !distribution.isMigrating() ? State.DONE : State.RUNNING;
-        return respond(store.change(last ->
-                last.isRunning() && last.groups().equals(groupNumbers) && last.without().equals(drainedGroups)
-                        ? last
-                        : new Rebalance(last.id() + 1, state, false, groupNumbers, drainedGroups, plan, "")));
+        return respond(store.change(last -> last.isRunning()
+                        && last.groups().equals(groupNumbers)
+                        && last.without().equals(drainedGroups)
+                ? last
+                : new Rebalance(last.id() + 1, state, false, groupNumbers, drainedGroups, plan, "")));
     }
 
     private Body respond(Rebalance rebalance) throws IOException, InterruptedException {

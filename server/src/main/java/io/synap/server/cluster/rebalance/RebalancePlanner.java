@@ -89,8 +89,9 @@ final class RebalancePlanner {
     private RebalancePlanner(ShardDistribution distribution, Collection<Integer> drainedGroups, boolean isConstrained) {
         this.isConstrained = isConstrained;
         distribution.groups().forEach(group -> groups.put(group.number(), group));
-        targets =
-                groups.keySet().stream().filter(group -> !drainedGroups.contains(group)).toList();
+        targets = groups.keySet().stream()
+                .filter(group -> !drainedGroups.contains(group))
+                .toList();
         shards = distribution.shards().stream()
                 .sorted(Comparator.comparingLong(Shard::weight)
                         .thenComparingInt(Shard::index)
@@ -248,7 +249,8 @@ final class RebalancePlanner {
         Predicate<Shard> isIncoming = other -> groupOf(other) == to && other.group() != to;
         long incomingBytes = sum(shards, isIncoming, Shard::bytes);
         double fraction = targets.contains(shard.group()) ? FILL_FRACTION_MAX : 1;
-        if (target.maxBytes() > 0 && target.usedBytes() + incomingBytes + shard.bytes() > fraction * target.maxBytes()) {
+        if (target.maxBytes() > 0
+                && target.usedBytes() + incomingBytes + shard.bytes() > fraction * target.maxBytes()) {
             return "group " + to + " has no memory for further shards (memory.max)";
         }
         if (shard.diskBytes() > 0
@@ -268,7 +270,8 @@ final class RebalancePlanner {
             boolean isDraining = !targets.contains(groupOf(shard));
             if (targets.isEmpty()) {
                 obstacles.add("no group is left for the shards");
-            } else if (unconstrained.groupOf(shard) != groupOf(shard) && (isDraining || largeShards.isEmpty() || largeShards.contains(shard))) {
+            } else if (unconstrained.groupOf(shard) != groupOf(shard)
+                    && (isDraining || largeShards.isEmpty() || largeShards.contains(shard))) {
                 Stream.ofNullable(obstacle(shard, unconstrained.groupOf(shard))).forEach(obstacles::add);
             }
         }

@@ -2,8 +2,8 @@ package io.synap.server.cluster.replica;
 
 import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
-import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.replica.HistoryFileFetcher;
+import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -109,13 +109,16 @@ final class HistoryFileRepair {
 
     /** Whether this server has each file that a running source has. */
     boolean hasAllObtainable() {
-        return store.unavailable().stream().map(failures::get).allMatch(fileFailures -> fileFailures != null && fileFailures.lost());
+        return store.unavailable().stream()
+                .map(failures::get)
+                .allMatch(fileFailures -> fileFailures != null && fileFailures.lost());
     }
 
     private boolean isLostEverywhere(HistoryFileId fileId) {
         HistoryFileSources fileSources = sources;
         Failures fileFailures = failures.get(fileId);
-        return fileSources != null && (fileSources.names().isEmpty() || (fileFailures != null && fileFailures.lostEverywhere()));
+        return fileSources != null
+                && (fileSources.names().isEmpty() || (fileFailures != null && fileFailures.lostEverywhere()));
     }
 
     long repairedFiles() {
@@ -141,7 +144,8 @@ final class HistoryFileRepair {
         if (due.isEmpty()) {
             return BACKOFF_NANOS_MIN;
         }
-        List<HistoryFileId> urgent = due.stream().filter(waitingReads::containsKey).toList();
+        List<HistoryFileId> urgent =
+                due.stream().filter(waitingReads::containsKey).toList();
         List<HistoryFileId> batch = (urgent.isEmpty() ? due : urgent)
                 .stream().limit(FILES_PER_ATTEMPT).toList();
         Collections.rotate(names, -Math.max(0, names.indexOf(preferredSource)));
@@ -159,7 +163,8 @@ final class HistoryFileRepair {
             return true;
         }
         int doublings = waitingReads.containsKey(fileId) ? 0 : Math.min(fileFailures.count() - 1, 16);
-        return System.nanoTime() - fileFailures.lastNanos() >= Math.min(BACKOFF_NANOS_MIN << doublings, BACKOFF_NANOS_MAX);
+        return System.nanoTime() - fileFailures.lastNanos()
+                >= Math.min(BACKOFF_NANOS_MIN << doublings, BACKOFF_NANOS_MAX);
     }
 
     private Attempt tryRepair(HistoryFileSources fileSources, List<String> names, List<HistoryFileId> batch) {
@@ -187,7 +192,8 @@ final class HistoryFileRepair {
     }
 
     private void fetch(HistoryFileSources.Endpoint endpoint, List<HistoryFileId> fileIds) throws IOException {
-        try (PrimaryConnector client = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), endpoint.address())) {
+        try (PrimaryConnector client =
+                new PrimaryConnector(dependencies.vertx(), dependencies.tls(), endpoint.address())) {
             connector = client;
             if (!closed) {
                 fetcher.fetch(client.connect(), dependencies.secret().orToken(endpoint::token), fileIds);
@@ -208,13 +214,15 @@ final class HistoryFileRepair {
     }
 
     private void recordOutcome(List<HistoryFileId> fileIds, Attempt attempt) {
-        List<HistoryFileId> missing = fileIds.stream().filter(fileId -> !store.isStored(fileId)).toList();
+        List<HistoryFileId> missing =
+                fileIds.stream().filter(fileId -> !store.isStored(fileId)).toList();
         if (!missing.isEmpty()) {
             failed.increment();
         }
         if (!failures.keySet().containsAll(missing)) {
             LOG.warn(
-                    "{} cannot be repaired yet, such as {}: {}", Plural.of(missing.size(), "history file"),
+                    "{} cannot be repaired yet, such as {}: {}",
+                    Plural.of(missing.size(), "history file"),
                     missing.getFirst(),
                     attempt.problems());
         }

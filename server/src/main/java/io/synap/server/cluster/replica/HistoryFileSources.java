@@ -39,7 +39,9 @@ sealed interface HistoryFileSources {
     record Members(RaftGroupClient raftClient, String self) implements HistoryFileSources {
         @Override
         public List<String> names() {
-            return raftClient.otherMembers(self).stream().map(ClusterMember::name).toList();
+            return raftClient.otherMembers(self).stream()
+                    .map(ClusterMember::name)
+                    .toList();
         }
 
         @Override

@@ -99,7 +99,8 @@ final class PrimaryLink {
 
         @Override
         public void onDataConsistent() {
-            ReplicationStorage storage = Objects.requireNonNull(dependencies.persistence().storage());
+            ReplicationStorage storage =
+                    Objects.requireNonNull(dependencies.persistence().storage());
             FullSyncReceiver.deleteReplaced(storage.files(), storage.directory());
             if (node.role() == ReplicationRole.LOADING) {
                 node.become(ReplicationRole.REPLICA);

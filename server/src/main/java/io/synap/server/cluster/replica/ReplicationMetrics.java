@@ -71,13 +71,10 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
                 "replication_bytes_total",
                 "Bytes that were sent to replicas.",
                 points -> points.add(replicas.sentBytes()));
-        families.counter(
-                "replication_copies_total",
-                "Full syncs to replicas, by outcome.",
-                points -> {
-                    points.add(replicas.fullSyncs(), "status", "success");
-                    points.add(replicas.failedFullSyncs(), "status", "failed");
-                });
+        families.counter("replication_copies_total", "Full syncs to replicas, by outcome.", points -> {
+            points.add(replicas.fullSyncs(), "status", "success");
+            points.add(replicas.failedFullSyncs(), "status", "failed");
+        });
     }
 
     private static void collectLags(MetricFamilies families, ReplicationStatusReport state) {

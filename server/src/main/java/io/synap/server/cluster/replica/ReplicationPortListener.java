@@ -113,7 +113,9 @@ final class ReplicationPortListener {
         ReplicationSender sender = new ReplicationSender(currentStorage, registry, options(), clocks, link, nonce);
         ReplicationThread[] threadHolder = new ReplicationThread[1];
         ReplicationThread thread = new ReplicationThread(
-                "synap-replica " + link.peer(), () -> sender.isFinished() ? -1 : sender.step(), () -> closeSender(sender, threadHolder[0]));
+                "synap-replica " + link.peer(),
+                () -> sender.isFinished() ? -1 : sender.step(),
+                () -> closeSender(sender, threadHolder[0]));
         threadHolder[0] = thread;
         threads.add(thread);
         link.onChange(thread::wake);
@@ -128,7 +130,8 @@ final class ReplicationPortListener {
         if (storage == null) {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
-        if (dependencies.node().leadership() == null && dependencies.needsSecret().getAsBoolean()) {
+        if (dependencies.node().leadership() == null
+                && dependencies.needsSecret().getAsBoolean()) {
             return ReplicationSecret.REQUIRED;
         }
         if (dependencies.node().role() == ReplicationRole.LOADING) {

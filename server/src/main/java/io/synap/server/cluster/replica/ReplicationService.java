@@ -119,7 +119,8 @@ public final class ReplicationService implements ReplicationAdmin {
         this.clocks = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
         ReplicationStorage storage = dependencies.persistence().storage();
         this.replicas = dependencies.persistence().replicas();
-        this.listener = new ReplicationPortListener(dependencies, storage, replicas, clocks, random, this::replicationChain);
+        this.listener =
+                new ReplicationPortListener(dependencies, storage, replicas, clocks, random, this::replicationChain);
         this.repair = storage == null ? null : new HistoryFileRepair(dependencies, storage);
     }
 
@@ -295,7 +296,8 @@ public final class ReplicationService implements ReplicationAdmin {
         ReplicaOfState nextState = current.withPrimary(address.toString(), replace);
         boolean needsRollback;
         try (PrimaryConnector connector = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), address)) {
-            needsRollback = PrimaryHandshakeProbe.probe(connector.connect(), storage, options(nextState, () -> {}), clocks);
+            needsRollback =
+                    PrimaryHandshakeProbe.probe(connector.connect(), storage, options(nextState, () -> {}), clocks);
         } catch (IOException e) {
             throw cannotFollow(address, e);
         }
@@ -315,7 +317,10 @@ public final class ReplicationService implements ReplicationAdmin {
             node.become(ReplicationRole.LOADING);
         }
         try {
-            dependencies.persistence().storeReplicaOfState(dependencies.persistence().replicaOfState().withPrimary(address.toString(), replace));
+            dependencies
+                    .persistence()
+                    .storeReplicaOfState(
+                            dependencies.persistence().replicaOfState().withPrimary(address.toString(), replace));
         } catch (IOException e) {
             dependencies.restart().run();
             throw e;
@@ -324,7 +329,8 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private static SynapException cannotFollow(PeerAddress address, IOException reason) {
         String detail = reason instanceof UnknownHostException ? "no host has this name" : reason.getMessage();
-        return new SynapException(ErrorCode.CANNOT_FOLLOW, "the server at " + address + " cannot be followed: " + detail);
+        return new SynapException(
+                ErrorCode.CANNOT_FOLLOW, "the server at " + address + " cannot be followed: " + detail);
     }
 
     @Override
@@ -359,7 +365,10 @@ public final class ReplicationService implements ReplicationAdmin {
                     persistence.promote().id());
             // This is the commit point: after an earlier crash the server restarts as a replica, after a later one as a
             // primary.
-            dependencies.persistence().storeReplicaOfState(dependencies.persistence().replicaOfState().withPrimary("", false));
+            dependencies
+                    .persistence()
+                    .storeReplicaOfState(
+                            dependencies.persistence().replicaOfState().withPrimary("", false));
             node.setPrimaryAddress(null);
             node.time().promote();
             node.become(ReplicationRole.PRIMARY);
@@ -438,7 +447,9 @@ public final class ReplicationService implements ReplicationAdmin {
         long end = log.appended();
         long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
         log.endBatch();
-        for (List<String> laggingReplicas = registry.laggingReplicas(end); !laggingReplicas.isEmpty(); laggingReplicas = registry.laggingReplicas(end)) {
+        for (List<String> laggingReplicas = registry.laggingReplicas(end);
+                !laggingReplicas.isEmpty();
+                laggingReplicas = registry.laggingReplicas(end)) {
             if (System.nanoTime() - deadline > 0) {
                 LOG.warn("the server stops, although these replicas have not received everything: {}", laggingReplicas);
                 return;

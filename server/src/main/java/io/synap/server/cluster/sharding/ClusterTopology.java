@@ -87,8 +87,8 @@ public record ClusterTopology(
 
     String encode() {
         StringBuilder text = new StringBuilder(clusterId + " " + self + " " + lastGroupNumber);
-        members.forEach(
-                (group, groupMembers) -> text.append('\n').append(group).append(' ').append(encode(groupMembers)));
+        members.forEach((group, groupMembers) ->
+                text.append('\n').append(group).append(' ').append(encode(groupMembers)));
         return text.toString();
     }
 

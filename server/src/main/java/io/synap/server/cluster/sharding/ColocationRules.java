@@ -72,7 +72,8 @@ public final class ColocationRules {
         for (Constraint constraint : constraints(node)) {
             if (constraint.includes(migratingShard) && !constraint.isTopic()) {
                 throw new RpcRefusedException("shard " + migratingShard + " cannot move, because the consumer group '"
-                        + constraint.name() + "' reads a room in another shard; they stay in one shard if their names have"
+                        + constraint.name()
+                        + "' reads a room in another shard; they stay in one shard if their names have"
                         + " the same part in braces, such as {orders}");
             }
             if (constraint.includes(migratingShard)) {
@@ -120,7 +121,8 @@ public final class ColocationRules {
             ShardTopicStore store = node.engine().shard(index).topics();
             for (Bytes topic : store.topicNames(null, Integer.MAX_VALUE)) {
                 if (!isShared(node, topic)) {
-                    constraints.add(new Constraint(SharedTopic.shards(topic, store.partitionCount(topic)), true, topic));
+                    constraints.add(
+                            new Constraint(SharedTopic.shards(topic, store.partitionCount(topic)), true, topic));
                 }
             }
             for (Bytes groupName : store.groupNames(null, Integer.MAX_VALUE)) {

@@ -53,7 +53,8 @@ final class GroupCopyGuard {
      * @throws IOException if it may not; an {@link RpcRefusedException} if this group is a copy
      */
     void admit(int group, String rpcName, ShardLeaderClient client) throws IOException {
-        if (recognition.isRecognizedBy(group) || group == clientFactory.topology().self()) {
+        if (recognition.isRecognizedBy(group)
+                || group == clientFactory.topology().self()) {
             return;
         }
         if (isStored(group)) {
@@ -87,7 +88,8 @@ final class GroupCopyGuard {
         }
         ClusterTopology ownTopology = clientFactory.topology();
         boolean isListed = peerTopology.members().containsKey(ownTopology.self());
-        List<ClusterMember> original = (isListed ? peerTopology : ownTopology).members().get(ownTopology.self());
+        List<ClusterMember> original =
+                (isListed ? peerTopology : ownTopology).members().get(ownTopology.self());
         if (original != null && !sharesAddress(original, clientFactory.members(ownTopology.self()))) {
             String notice = ownTopology.describeCopy("the original is at " + ClusterTopology.encode(original));
             if (recognition.markRejectedBy(group, notice)) {
@@ -123,12 +125,14 @@ final class GroupCopyGuard {
                     others.stream()
                             .filter(group -> recognition.isRecognizedBy(group) || isStored(group))
                             .map(String::valueOf)
-                            .collect(Collectors.joining(" ", clientFactory.raftClient().id() + " ", "")));
+                            .collect(Collectors.joining(
+                                    " ", clientFactory.raftClient().id() + " ", "")));
         }
     }
 
     private boolean isStored(int group) {
-        List<String> fields = List.of(ShardGroupNameRegistry.readRecord(node, RECORD).split(" ", -1));
+        List<String> fields =
+                List.of(ShardGroupNameRegistry.readRecord(node, RECORD).split(" ", -1));
         return fields.getFirst().equals(clientFactory.raftClient().id()) && fields.contains(String.valueOf(group));
     }
 }

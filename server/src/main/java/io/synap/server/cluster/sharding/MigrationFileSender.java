@@ -157,8 +157,8 @@ final class MigrationFileSender {
 
     /** Like {@link #copyCurrentFiles}, for files that the caller has {@linkplain #pinFiles pinned}. */
     int copy(Set<HistoryFileId> fileIds) throws IOException, InterruptedException {
-        List<List<HistoryFileId>> pages =
-                pages(fileIds.stream().filter(fileId -> !copied.contains(fileId)).toList());
+        List<List<HistoryFileId>> pages = pages(
+                fileIds.stream().filter(fileId -> !copied.contains(fileId)).toList());
         int sent = 0;
         for (List<HistoryFileId> page : pages) {
             long step = holder.hold(page);
@@ -254,9 +254,9 @@ final class MigrationFileSender {
     private List<ClusterMember> voters() throws IOException {
         ShardGroupStatus status = ShardGroupStatus.fetch(target);
         if (status.featureLevel() < FeatureLevel.HISTORY) {
-            throw new IOException(
-                    "shard " + shard.index() + " has history files, and group " + targetGroup + " does not have feature level "
-                            + FeatureLevel.HISTORY + "; upgrade and start all of its members");
+            throw new IOException("shard " + shard.index() + " has history files, and group " + targetGroup
+                    + " does not have feature level " + FeatureLevel.HISTORY
+                    + "; upgrade and start all of its members");
         }
         return status.members();
     }

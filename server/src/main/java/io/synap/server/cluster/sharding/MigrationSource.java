@@ -106,7 +106,9 @@ final class MigrationSource {
         Shard shard = node.engine().shard(shardIndex);
         ShardPlacement initialPlacement = shard.placement();
         boolean isLeaving = initialPlacement.state() == State.LEAVING;
-        ShardPlacement leaving = isLeaving ? initialPlacement : new ShardPlacement(State.LEAVING, targetGroup, initialPlacement.moves() + 1);
+        ShardPlacement leaving = isLeaving
+                ? initialPlacement
+                : new ShardPlacement(State.LEAVING, targetGroup, initialPlacement.moves() + 1);
         if (!isLeaving) {
             fileSender.ensureFits();
             Set<Bytes> topics = new LinkedHashSet<>();
@@ -232,7 +234,8 @@ final class MigrationSource {
     }
 
     /** Starts the cutover by committing {@code LEAVING}, and returns the shard's final sequence. */
-    private long freeze(ShardPlacement initialPlacement, ShardPlacement leaving) throws IOException, InterruptedException {
+    private long freeze(ShardPlacement initialPlacement, ShardPlacement leaving)
+            throws IOException, InterruptedException {
         Shard shard = node.engine().shard(shardIndex);
         long[] lastSequence = new long[1];
         committer.commit(-1L, operations -> {
@@ -260,7 +263,8 @@ final class MigrationSource {
 
     private void addItems(ShardImage image) throws IOException, InterruptedException {
         try (image) {
-            while (image.next((items, length) -> addFrame(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
+            while (image.next(
+                    (items, length) -> addFrame(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }

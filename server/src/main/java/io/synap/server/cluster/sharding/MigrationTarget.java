@@ -1,12 +1,12 @@
 package io.synap.server.cluster.sharding;
 
-import io.synap.protocol.text.Plural;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.protocol.text.Plural;
 import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.limit.RetainedHeapLimit;
@@ -221,7 +221,8 @@ final class MigrationTarget {
             if (action == THEN_SERVE) {
                 operations.execute(
                         index,
-                        new ShardControlOperation.SetPlacement(new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
+                        new ShardControlOperation.SetPlacement(
+                                new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
             }
             step[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(index, System.nanoTime());
@@ -314,7 +315,8 @@ final class MigrationTarget {
             if (current.state() == State.ARRIVING
                     && System.nanoTime() - lastRequestNanos.get(index) > IDLE_TIMEOUT_NANOS) {
                 LOG.warn("group {} has not completed the move of shard {}", current.group(), index);
-                committer.setPlacement(index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                committer.setPlacement(
+                        index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
             }
         }
     }

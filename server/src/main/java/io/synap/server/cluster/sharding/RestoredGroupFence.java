@@ -36,7 +36,10 @@ final class RestoredGroupFence {
     private boolean isFenced;
 
     RestoredGroupFence(
-            DataNode node, RaftGroupClient raftClient, ShardMigrationCommitter committer, Supplier<List<Integer>> otherGroups) {
+            DataNode node,
+            RaftGroupClient raftClient,
+            ShardMigrationCommitter committer,
+            Supplier<List<Integer>> otherGroups) {
         this.node = node;
         this.raftClient = raftClient;
         this.committer = committer;
@@ -89,7 +92,8 @@ final class RestoredGroupFence {
             committer.storeRecord(RECORD, raftClient.id());
             setFenced(false);
         }
-        node.groups().setLeaderFenced(!others.isEmpty() && node.records().get(RECORD) != null && !arePlacementsCurrent());
+        node.groups()
+                .setLeaderFenced(!others.isEmpty() && node.records().get(RECORD) != null && !arePlacementsCurrent());
     }
 
     private boolean arePlacementsCurrent() {

@@ -68,7 +68,8 @@ public final class ShardGroupAdmin {
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             numbers.forEach(group -> executor.execute(() -> fetchStatus(group, statuses)));
         }
-        statuses.forEach((group, state) -> state.moves().forEach((shard, moves) -> groupTopology.recordPlacement(group, shard, moves)));
+        statuses.forEach((group, state) ->
+                state.moves().forEach((shard, moves) -> groupTopology.recordPlacement(group, shard, moves)));
         return numbers.stream()
                 .map(group -> {
                     ShardGroupStatus state = statuses.get(group);
@@ -99,7 +100,8 @@ public final class ShardGroupAdmin {
                     "members are written as in cluster.nodes, such as m1@db4:15700,m2@db5:15700");
         }
         try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
-            return firstGroupClient.call(TopologyChangeExecutor.ADD, out -> out.writeUTF(members))
+            return firstGroupClient
+                    .call(TopologyChangeExecutor.ADD, out -> out.writeUTF(members))
                     .readInt();
         }
     }
@@ -151,7 +153,11 @@ public final class ShardGroupAdmin {
         if (!lostGroups.isEmpty()) {
             ensureNoOlderCopy(overviews, targetGroup);
         }
-        call(targetGroup, MigrationTarget.TAKE_OVER, lostGroups.isEmpty() ? unownedShards : ~shardsOwnedElsewhere, lostGroups);
+        call(
+                targetGroup,
+                MigrationTarget.TAKE_OVER,
+                lostGroups.isEmpty() ? unownedShards : ~shardsOwnedElsewhere,
+                lostGroups);
         return Long.bitCount(unownedShards);
     }
 
@@ -166,7 +172,8 @@ public final class ShardGroupAdmin {
             ShardGroupStatus state = overview.state();
             moves.put(overview.number(), state == null ? Map.of() : state.moves());
         }
-        for (Map.Entry<Integer, Long> targetShard : moves.getOrDefault(targetGroup, Map.of()).entrySet()) {
+        for (Map.Entry<Integer, Long> targetShard :
+                moves.getOrDefault(targetGroup, Map.of()).entrySet()) {
             for (Map.Entry<Integer, Map<Integer, Long>> otherGroup : moves.entrySet()) {
                 if (otherGroup.getValue().getOrDefault(targetShard.getKey(), Long.MAX_VALUE) < targetShard.getValue()) {
                     throw new RpcRefusedException("group " + otherGroup.getKey() + " still has an older copy of shard "

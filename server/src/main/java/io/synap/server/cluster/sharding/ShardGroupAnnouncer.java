@@ -196,7 +196,9 @@ final class ShardGroupAnnouncer {
         }
 
         void notifyOf(long latestRevision) {
-            if (inFlight || acknowledgedRevision == latestRevision || node.groups().leader(group) == null) {
+            if (inFlight
+                    || acknowledgedRevision == latestRevision
+                    || node.groups().leader(group) == null) {
                 return;
             }
             inFlight = true;

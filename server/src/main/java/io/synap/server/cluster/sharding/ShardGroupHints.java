@@ -90,7 +90,9 @@ public final class ShardGroupHints {
 
         /** Returns how much longer the last hint confirms the polled revision. */
         synchronized long remainingValidNanos(long now) {
-            return polledRevision != NO_REVISION && hintedRevision == polledRevision ? hintedNanos + VALID_NANOS - now : 0;
+            return polledRevision != NO_REVISION && hintedRevision == polledRevision
+                    ? hintedNanos + VALID_NANOS - now
+                    : 0;
         }
     }
 

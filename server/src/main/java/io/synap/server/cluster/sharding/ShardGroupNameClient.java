@@ -44,7 +44,8 @@ public final class ShardGroupNameClient {
      * @param candidates nodes that claim to belong to group 1
      * @throws IOException unless exactly one group among the candidates has a leader that confirms the claim
      */
-    public static ShardGroupNameClient find(RaftGroupClient raftClient, List<ClusterMember> candidates) throws IOException {
+    public static ShardGroupNameClient find(RaftGroupClient raftClient, List<ClusterMember> candidates)
+            throws IOException {
         List<List<ClusterMember>> foundGroups = new ArrayList<>();
         List<ClusterMember> seenVoters = new ArrayList<>();
         IOException failure = new IOException("no leader of group 1 answers at " + ClusterTopology.encode(candidates)
@@ -101,7 +102,8 @@ public final class ShardGroupNameClient {
     public void register(String group, DataNode node) throws IOException, InterruptedException {
         if (node.groups().ownGroup() != ShardGroupTopology.FIRST) {
             // This fails for a copy, whose registration would replace the addresses of its original.
-            try (ShardLeaderClient firstGroupClient = new ShardLeaderClientFactory(node, raftClient).leaderClient(ShardGroupTopology.FIRST)) {
+            try (ShardLeaderClient firstGroupClient =
+                    new ShardLeaderClientFactory(node, raftClient).leaderClient(ShardGroupTopology.FIRST)) {
                 var _ = ShardGroupStatus.fetch(firstGroupClient);
             }
         }
@@ -122,8 +124,8 @@ public final class ShardGroupNameClient {
     }
 
     /** Sends an RPC without a cluster ID; only group 1 accepts such a request. */
-    private static DataInputStream call(RaftGroupClient raftClient, List<ClusterMember> members, String rpcName, Body body)
-            throws IOException {
+    private static DataInputStream call(
+            RaftGroupClient raftClient, List<ClusterMember> members, String rpcName, Body body) throws IOException {
         try (ShardLeaderClient client = new ShardLeaderClient(
                 raftClient,
                 ShardGroupTopology.FIRST,

@@ -91,7 +91,9 @@ public final class ShardGroupNameRegistry {
                 shard.unlock();
             }
         }
-        return ClusterTopology.of(readRecord(node, ClusterTopology.RECORD)).others().isEmpty();
+        return ClusterTopology.of(readRecord(node, ClusterTopology.RECORD))
+                .others()
+                .isEmpty();
     }
 
     private Body handleUnderLock(ShardGroupRpcServer.RpcHandler handler, DataInputStream in)
@@ -131,9 +133,13 @@ public final class ShardGroupNameRegistry {
         applicants.values().removeIf(requestNanos -> now - requestNanos > APPLICANT_TTL_NANOS);
         applicants
                 .keySet()
-                .removeIf(applicant -> applicant.member().address().equals(requester.member().address())
-                        || (applicant.group().equals(requester.group())
-                                && applicant.member().name().equals(requester.member().name())));
+                .removeIf(applicant ->
+                        applicant.member().address().equals(requester.member().address())
+                                || (applicant.group().equals(requester.group())
+                                        && applicant
+                                                .member()
+                                                .name()
+                                                .equals(requester.member().name())));
         if (applicants.size() < APPLICANTS_MAX) {
             applicants.put(requester, now);
         }
@@ -201,7 +207,10 @@ public final class ShardGroupNameRegistry {
     }
 
     private void store(String group, Reservation reservation) throws IOException, InterruptedException {
-        writeRecord(rpc.node(), RECORD_PREFIX + group, reservation.number() + " " + ClusterTopology.encode(reservation.founders()));
+        writeRecord(
+                rpc.node(),
+                RECORD_PREFIX + group,
+                reservation.number() + " " + ClusterTopology.encode(reservation.founders()));
     }
 
     /** A system record as text; empty if there is none. */

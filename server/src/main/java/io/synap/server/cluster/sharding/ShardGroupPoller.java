@@ -126,7 +126,8 @@ final class ShardGroupPoller {
      * Reports groups that group 1 does not know: after a restore, it does not poll the groups that were added after its
      * backup. Earlier versions ignore the request body.
      */
-    private void reportLaterGroups(ShardLeaderClient firstGroupClient, ClusterTopology firstGroupTopology) throws IOException {
+    private void reportLaterGroups(ShardLeaderClient firstGroupClient, ClusterTopology firstGroupTopology)
+            throws IOException {
         ClusterTopology ownTopology = clientFactory.topology();
         if (!firstGroupTopology.withLaterGroupsOf(ownTopology).equals(firstGroupTopology)) {
             var _ = firstGroupClient.call(ShardGroupStatus.REQUEST, out -> out.writeUTF(ownTopology.encode()));
@@ -148,7 +149,9 @@ final class ShardGroupPoller {
         // copy, even of a superseded one. A leaving copy already counts its own migration, so only a further migration
         // removes it here.
         boolean hasCopy = placement.state() == State.SERVED || placement.state() == State.LEAVING;
-        if (!hasCopy || placement.moves() >= migrationCount || MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
+        if (!hasCopy
+                || placement.moves() >= migrationCount
+                || MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
             return;
         }
         committer.setPlacement(shard, placement, new ShardPlacement(State.AWAY, group, migrationCount));

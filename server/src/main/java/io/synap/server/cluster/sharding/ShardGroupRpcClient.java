@@ -203,7 +203,9 @@ public final class ShardGroupRpcClient implements ScatterGather {
             throws IOException, InterruptedException {
         long requestedShards = request.readLong();
         Map<Integer, ShardPlacement> placementsBefore = servedPlacements(requestedShards);
-        long shards = placementsBefore.keySet().stream().mapToLong(shard -> 1L << shard).sum();
+        long shards = placementsBefore.keySet().stream()
+                .mapToLong(shard -> 1L << shard)
+                .sum();
         ByteArrayOutputStream response = new ByteArrayOutputStream();
         if (shards != 0) {
             responder.respond(shards, request, new DataOutputStream(response));
@@ -244,7 +246,8 @@ public final class ShardGroupRpcClient implements ScatterGather {
     public DataInputStream call(int group, String rpcName, Body body) throws IOException {
         LinkedBlockingDeque<ShardLeaderClient> pool =
                 idleClients.computeIfAbsent(group, _ -> new LinkedBlockingDeque<>(IDLE_CLIENTS_MAX));
-        ShardLeaderClient client = Objects.requireNonNullElseGet(pool.pollFirst(), () -> clientFactory.leaderClient(group, TIMEOUT));
+        ShardLeaderClient client =
+                Objects.requireNonNullElseGet(pool.pollFirst(), () -> clientFactory.leaderClient(group, TIMEOUT));
         DataInputStream response;
         try {
             response = client.call(rpcName, body);
@@ -304,7 +307,8 @@ public final class ShardGroupRpcClient implements ScatterGather {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         try {
-            var _ = callWithRetry(() -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpcName, body);
+            var _ = callWithRetry(
+                    () -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpcName, body);
             unreachableGroups.remove(owner);
         } catch (SynapException e) {
             if (e.code() == ErrorCode.NO_LEADER && owner != topology.ownGroup()) {
@@ -410,8 +414,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "group " + group + ": " + e.getMessage());
             } catch (IOException e) {
                 lastFailure = new SynapException(
-                        ErrorCode.NO_LEADER,
-                        "group " + group + " of the cluster does not answer: " + e.getMessage());
+                        ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
             } catch (SynapException e) {
                 if (e.code() != ErrorCode.MOVED
                         && e.code() != ErrorCode.SHARD_MOVING

@@ -167,8 +167,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     /** Creates the instance for a spare, which only sends RPCs and therefore never starts it. */
     public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient raftClient, OperationLog log) {
-        ShardGroupRpcServer server =
-                new ShardGroupRpcServer(new ShardLeaderClientFactory(node, raftClient, () -> storedTopology(node)), log);
+        ShardGroupRpcServer server = new ShardGroupRpcServer(
+                new ShardLeaderClientFactory(node, raftClient, () -> storedTopology(node)), log);
         server.watchTopology(server::readUnlistedGroup);
         return server;
     }
@@ -320,7 +320,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     /** Handles a request of a {@link ShardLeaderClient}. It does not block. */
     public CompletableFuture<byte[]> handle(ByteBuffer request) {
         if (!rpcPermits.tryAcquire()) {
-            return CompletableFuture.failedFuture(new IOException("too many concurrent shard group RPCs (limit " + REQUESTS_MAX + ")"));
+            return CompletableFuture.failedFuture(
+                    new IOException("too many concurrent shard group RPCs (limit " + REQUESTS_MAX + ")"));
         }
         DataInputStream in = ShardLeaderClient.input(request);
         try {
@@ -350,8 +351,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             return response;
         } catch (IOException | SynapException e) {
             return errorResponse(
-                    e instanceof RpcRefusedException ? ShardLeaderClient.REFUSED : ShardLeaderClient.FAILED,
-                    e);
+                    e instanceof RpcRefusedException ? ShardLeaderClient.REFUSED : ShardLeaderClient.FAILED, e);
         } catch (InterruptedException e) {
             return errorResponse(ShardLeaderClient.FAILED, new IOException("the server is stopping"));
         } catch (RuntimeException e) {
@@ -373,14 +373,17 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
         ClusterTopology topology = clientFactory.topology();
         // A member of group 1 may send a request before it has learned the cluster ID.
-        if (!clusterId.equals(topology.clusterId()) && !(clusterId.isEmpty() && topology.self() == ShardGroupTopology.FIRST)) {
+        if (!clusterId.equals(topology.clusterId())
+                && !(clusterId.isEmpty() && topology.self() == ShardGroupTopology.FIRST)) {
             throw new RpcRefusedException("the servers of group " + group + " belong to another cluster");
         }
         if (group != topology.self()) {
             throw new RpcRefusedException("group " + topology.self() + " runs at the addresses of group " + group);
         }
         // A removed group may still be running.
-        if (sender != topology.self() && !topology.others().contains(sender) && !rpcName.equals(ShardGroupStatus.REQUEST)) {
+        if (sender != topology.self()
+                && !topology.others().contains(sender)
+                && !rpcName.equals(ShardGroupStatus.REQUEST)) {
             throw new IOException("group " + sender + " does not belong to the cluster");
         }
         return handler;

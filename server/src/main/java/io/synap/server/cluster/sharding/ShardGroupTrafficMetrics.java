@@ -34,11 +34,13 @@ final class ShardGroupTrafficMetrics implements MetricSource {
         families.counter(
                 "cluster_group_rpcs_total",
                 "RPCs of other shard groups that this member has answered.",
-                points -> byKind.forEach((kind, counters) -> points.add(counters.rpcs().sum(), "kind", kind)));
+                points -> byKind.forEach(
+                        (kind, counters) -> points.add(counters.rpcs().sum(), "kind", kind)));
         families.counter(
                 "cluster_group_rpc_bytes_total",
                 "Size of the requests and responses of these RPCs, without the transport's framing.",
-                points -> byKind.forEach((kind, counters) -> points.add(counters.bytes().sum(), "kind", kind)));
+                points -> byKind.forEach(
+                        (kind, counters) -> points.add(counters.bytes().sum(), "kind", kind)));
         families.counter(
                 "cluster_hints_total",
                 "Hints of shard groups that this member has received over the grid.",

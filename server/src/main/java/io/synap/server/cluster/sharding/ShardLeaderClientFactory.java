@@ -74,6 +74,8 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient
     /** The members of a group; none if there is no such group. */
     List<ClusterMember> members(int group) {
         ClusterTopology topology = topology();
-        return group == topology.self() ? raftClient.otherMembers("") : topology.members().getOrDefault(group, List.of());
+        return group == topology.self()
+                ? raftClient.otherMembers("")
+                : topology.members().getOrDefault(group, List.of());
     }
 }

@@ -75,7 +75,8 @@ final class ShardMigrationCommitter {
         }
     }
 
-    void setPlacement(int shard, ShardPlacement expected, ShardPlacement next) throws IOException, InterruptedException {
+    void setPlacement(int shard, ShardPlacement expected, ShardPlacement next)
+            throws IOException, InterruptedException {
         commit(1L << shard, operations -> {
             if (!node.engine().shard(shard).placement().equals(expected)) {
                 throw new IOException("shard " + shard + " has moved meanwhile");

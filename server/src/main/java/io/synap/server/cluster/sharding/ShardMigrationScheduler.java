@@ -109,8 +109,8 @@ final class ShardMigrationScheduler {
             return lastAttempt;
         }
         if (lastAttempt != null && !lastAttempt.future().isDone()) {
-            throw new RpcRefusedException(
-                    "shard " + lastAttempt.shard() + " is moving to group " + lastAttempt.targetGroup() + "; retry later");
+            throw new RpcRefusedException("shard " + lastAttempt.shard() + " is moving to group "
+                    + lastAttempt.targetGroup() + "; retry later");
         }
         if (current.state() == State.LEAVING && current.group() != targetGroup) {
             throw new RpcRefusedException("shard " + shard + " is moving to group " + current.group());
@@ -152,7 +152,8 @@ final class ShardMigrationScheduler {
                 int shard = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shard).placement();
                 if (current.state() == State.LEAVING && lostGroups.contains(current.group())) {
-                    operations.execute(shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node)));
+                    operations.execute(
+                            shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node)));
                 }
             }
         });
@@ -165,7 +166,8 @@ final class ShardMigrationScheduler {
         if ((lastAttempt != null && !lastAttempt.future().isDone() && !lostGroups.contains(lastAttempt.targetGroup()))
                 || IntStream.range(0, HashSlots.SHARDS)
                         .mapToObj(shard -> node.engine().shard(shard).placement())
-                        .anyMatch(placement -> placement.state() == State.LEAVING && !lostGroups.contains(placement.group()))) {
+                        .anyMatch(placement ->
+                                placement.state() == State.LEAVING && !lostGroups.contains(placement.group()))) {
             throw stillMoving(node.groups().ownGroup());
         }
     }

@@ -90,7 +90,9 @@ public record ShardSizeReport(
                 .allMatch(index -> node.engine().shard(index).placement().moves() == 0);
         DiskHistoryFileStore store = Objects.requireNonNull(node.history().store(), "a member has persistence");
         List<Long> diskBytes = IntStream.range(0, HashSlots.SHARDS)
-                .mapToObj(index -> MigrationFileSender.historyFilesOf(node.engine().shard(index)).stream()
+                .mapToObj(index -> MigrationFileSender.historyFilesOf(
+                                node.engine().shard(index))
+                        .stream()
                         .mapToLong(store::fileBytes)
                         .sum())
                 .toList();

@@ -49,7 +49,8 @@ final class TopologyChangeExecutor {
      *
      * @param nameLock see {@link ShardGroupRpcClient#nameLock}
      */
-    TopologyChangeExecutor(ShardLeaderClientFactory clientFactory, ShardMigrationCommitter committer, ReentrantLock nameLock) {
+    TopologyChangeExecutor(
+            ShardLeaderClientFactory clientFactory, ShardMigrationCommitter committer, ReentrantLock nameLock) {
         this.nameLock = nameLock;
         this.node = clientFactory.node();
         this.clientFactory = clientFactory;
@@ -76,8 +77,8 @@ final class TopologyChangeExecutor {
                         current.lastGroupNumber(),
                         current.members())
                 .with(ShardGroupTopology.FIRST, clientFactory.members(ShardGroupTopology.FIRST)));
-        try (ShardLeaderClient client =
-                new ShardLeaderClient(clientFactory.raftClient(), 0, () -> members, () -> topology, ShardLeaderClientFactory.TIMEOUT)) {
+        try (ShardLeaderClient client = new ShardLeaderClient(
+                clientFactory.raftClient(), 0, () -> members, () -> topology, ShardLeaderClientFactory.TIMEOUT)) {
             // The first request is a dry run, so that a failed check does not consume a group number.
             int existingNumber = client.call(JOIN, joinRequest(topology)).readInt();
             int number = existingNumber != 0 ? existingNumber : assignNumberAndJoin(client);
@@ -88,9 +89,10 @@ final class TopologyChangeExecutor {
     }
 
     private int assignNumberAndJoin(ShardLeaderClient client) throws IOException, InterruptedException {
-        ClusterTopology topology = change(current ->
-                new ClusterTopology(current.clusterId(), current.self(), current.lastGroupNumber() + 1, current.members()));
-        ClusterTopology joinerTopology = new ClusterTopology(topology.clusterId(), topology.lastGroupNumber(), topology.lastGroupNumber(), topology.members());
+        ClusterTopology topology = change(current -> new ClusterTopology(
+                current.clusterId(), current.self(), current.lastGroupNumber() + 1, current.members()));
+        ClusterTopology joinerTopology = new ClusterTopology(
+                topology.clusterId(), topology.lastGroupNumber(), topology.lastGroupNumber(), topology.members());
         return client.call(JOIN, joinRequest(joinerTopology)).readInt();
     }
 
@@ -108,8 +110,8 @@ final class TopologyChangeExecutor {
                 return out -> out.writeInt(current.self());
             }
             if (isSameCluster || !current.others().isEmpty()) {
-                throw new RpcRefusedException(
-                        "these servers belong to " + (isSameCluster ? "the first group" : "another cluster with groups"));
+                throw new RpcRefusedException("these servers belong to "
+                        + (isSameCluster ? "the first group" : "another cluster with groups"));
             }
             boolean isDryRun = offered.self() == ShardGroupTopology.FIRST;
             committer.commit(-1L, operations -> {
@@ -178,8 +180,8 @@ final class TopologyChangeExecutor {
             // Check again: a migration to the group may have started before all other groups learned of its removal.
             ensureOthersOwnAllShards(removedGroup, true);
         } catch (IOException e) {
-            var _ = change(current ->
-                    current.with(removedGroup, Objects.requireNonNull(topology.members().get(removedGroup))));
+            var _ = change(current -> current.with(
+                    removedGroup, Objects.requireNonNull(topology.members().get(removedGroup))));
             throw e;
         }
         LOG.info("group {} does not belong to the cluster any more", removedGroup);
@@ -191,12 +193,16 @@ final class TopologyChangeExecutor {
      *
      * @param awaitPropagation whether to wait first until each remaining group has removed the group from its topology
      */
-    private void ensureOthersOwnAllShards(int removedGroup, boolean awaitPropagation) throws IOException, InterruptedException {
+    private void ensureOthersOwnAllShards(int removedGroup, boolean awaitPropagation)
+            throws IOException, InterruptedException {
         long ownedShards = 0;
-        for (int group : clientFactory.topology().without(removedGroup).members().keySet()) {
+        for (int group :
+                clientFactory.topology().without(removedGroup).members().keySet()) {
             try (ShardLeaderClient client = clientFactory.leaderClient(group)) {
                 ShardGroupStatus status = ShardGroupStatus.fetch(client);
-                for (int round = 0; awaitPropagation && status.topology().others().contains(removedGroup); round++) {
+                for (int round = 0;
+                        awaitPropagation && status.topology().others().contains(removedGroup);
+                        round++) {
                     if (round == ROUNDS_MAX) {
                         throw new IOException("group " + group + " does not reach the first group");
                     }

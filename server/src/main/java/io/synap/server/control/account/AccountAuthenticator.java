@@ -149,10 +149,13 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return issuers.hasAdminKey() || !directory.isEmpty();
     }
 
-    private AccountIdentity identity(Client client, Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver) {
+    private AccountIdentity identity(
+            Client client, Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver) {
         Function<AccountDirectory, @Nullable EffectivePermissions> restrictedResolver = snapshot -> {
             EffectivePermissions permissions = permissionResolver.apply(snapshot);
-            return permissions == null ? null : permissions.withoutRoom(auditRoom).guardedBy(namespaces, client.hasAccount());
+            return permissions == null
+                    ? null
+                    : permissions.withoutRoom(auditRoom).guardedBy(namespaces, client.hasAccount());
         };
         return new AccountIdentity(client, this::directory, restrictedResolver, clock, audit);
     }
@@ -213,7 +216,8 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private ClientIdentity resolveCredential(String credential, String address) {
         if (issuers.isAdminKey(credential)) {
-            return identity(new Client("key:admin", "", issuers.adminKeyIssuerId(), 0), snapshot -> EffectivePermissions.ALL);
+            return identity(
+                    new Client("key:admin", "", issuers.adminKeyIssuerId(), 0), snapshot -> EffectivePermissions.ALL);
         }
         ApiKey key = directory.keyByHash(SecretHashes.sha256(credential));
         if (key != null) {
@@ -221,7 +225,8 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                 throw new SynapException(
                         ErrorCode.WRONG_CREDENTIALS, "the key may not be used from the address " + address);
             }
-            return identity(clientOf(key), snapshot -> key.equals(snapshot.key(key.id())) ? snapshot.permissionsOf(key) : null);
+            return identity(
+                    clientOf(key), snapshot -> key.equals(snapshot.key(key.id())) ? snapshot.permissionsOf(key) : null);
         }
         if (credential.chars().filter(character -> character == '.').count() == 2) {
             return identityOfToken(jwtCodec.verify(credential));
@@ -238,13 +243,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private ClientIdentity identityOfToken(JwtCodec.Claims claims) {
         EffectivePermissions tokenPermissions = EffectivePermissions.of(claims.grants(), claims.subject());
         if (claims.issuer().isEmpty()) {
-            return identity(new Client(claims.subject(), "", "", claims.acceptedUntilMillis()), snapshot -> tokenPermissions);
+            return identity(
+                    new Client(claims.subject(), "", "", claims.acceptedUntilMillis()), snapshot -> tokenPermissions);
         }
         boolean isSession = claims.grants().isEmpty();
         String issuingUser = TokenIssuers.userOf(claims.issuer());
         // Cap the token's expiry at that of its issuing key: permissions are cached until the accounts change, so they
         // would not reflect the key's expiry.
-        long acceptedMillis = Math.min(claims.acceptedUntilMillis(), TokenIssuers.expiresMillis(claims.issuer(), directory));
+        long acceptedMillis =
+                Math.min(claims.acceptedUntilMillis(), TokenIssuers.expiresMillis(claims.issuer(), directory));
         Client client = isSession
                 ? new Client(claims.subject(), issuingUser, claims.issuer(), acceptedMillis)
                 : new Client(
@@ -305,7 +312,8 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private ClientIdentity identity(User user) {
         String issuer = issuers.issuerId(user);
         return identity(
-                new Client(user.name(), user.name(), issuer, 0), snapshot -> issuers.permissionsOf(issuer, snapshot, clock.millis()));
+                new Client(user.name(), user.name(), issuer, 0),
+                snapshot -> issuers.permissionsOf(issuer, snapshot, clock.millis()));
     }
 
     /**
@@ -346,8 +354,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private String sign(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
-        String account =
-                issuer instanceof AccountIdentity accountIdentity ? accountIdentity.client().issuer() : "";
+        String account = issuer instanceof AccountIdentity accountIdentity
+                ? accountIdentity.client().issuer()
+                : "";
         if (issuer.equals(ClientIdentity.OPEN)) {
             // An in-process client needs no account. Any other client is a guest while authentication is disabled.
             account = address.isEmpty() ? "" : TokenIssuers.GUEST;
@@ -366,7 +375,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     /** The user whose password and keys the client may manage itself; empty if there is none. */
     public static String accountOf(ClientIdentity client) {
-        return client instanceof AccountIdentity accountIdentity ? accountIdentity.client().account() : "";
+        return client instanceof AccountIdentity accountIdentity
+                ? accountIdentity.client().account()
+                : "";
     }
 
     @Override

@@ -169,7 +169,8 @@ public final class AccountDescriptors {
             .at(DISABLE_ROUTE)
             .at(ADD_ROLE_ROUTE)
             .at(REMOVE_ROLE_ROUTE);
-    static final CommandSpec USER_REMOVE = writeCommand(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
+    static final CommandSpec USER_REMOVE = writeCommand(
+                    Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
             .takes(USERNAME)
             .returns(DONE)
             .at(route(CommandRoute.delete("/auth/users/{username}")));
@@ -180,7 +181,8 @@ public final class AccountDescriptors {
             .takes(NAME, optional(PERMISSIONS))
             .returns(DONE)
             .at(route(CommandRoute.put("/auth/roles/{name}")));
-    static final CommandSpec ROLE_REMOVE = writeCommand(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
+    static final CommandSpec ROLE_REMOVE = writeCommand(
+                    Permission.ADMIN, "role.remove", "Removes a role that no user has.")
             .takes(NAME)
             .returns(DONE)
             .at(route(CommandRoute.delete("/auth/roles/{name}")));

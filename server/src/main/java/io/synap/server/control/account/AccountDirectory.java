@@ -87,7 +87,9 @@ public final class AccountDirectory {
 
     /** Whether a record with this name holds an account. */
     static boolean isAccount(String recordName) {
-        return recordName.startsWith(USER_PREFIX) || recordName.startsWith(KEY_PREFIX) || recordName.startsWith(ROLE_PREFIX);
+        return recordName.startsWith(USER_PREFIX)
+                || recordName.startsWith(KEY_PREFIX)
+                || recordName.startsWith(ROLE_PREFIX);
     }
 
     private void addRecord(String recordName, Stored stored) {

@@ -125,8 +125,9 @@ public final class AccountWriter {
                     if (existing == null) {
                         checkUserName(name);
                     }
-                    User user =
-                            existing == null ? new User(name, "", false, List.of(), List.of(), clock.millis()) : existing;
+                    User user = existing == null
+                            ? new User(name, "", false, List.of(), List.of(), clock.millis())
+                            : existing;
                     return write(
                             author,
                             existing == null ? "user.created" : "user.changed",
@@ -181,13 +182,17 @@ public final class AccountWriter {
     }
 
     /** Replaces a user's roles and direct grants. */
-    public CompletionStage<User> setPermissions(Author author, String name, List<String> roles, List<PermissionGrant> grants) {
+    public CompletionStage<User> setPermissions(
+            Author author, String name, List<String> roles, List<PermissionGrant> grants) {
         return changePermissions(author, name, _ -> roles, _ -> grants);
     }
 
     /** Updates a user's roles and direct grants by applying a function to each. */
     public CompletionStage<User> changePermissions(
-            Author author, String name, UnaryOperator<List<String>> roles, UnaryOperator<List<PermissionGrant>> grants) {
+            Author author,
+            String name,
+            UnaryOperator<List<String>> roles,
+            UnaryOperator<List<PermissionGrant>> grants) {
         return changeUser(
                 author,
                 "user.rights_changed",
@@ -245,10 +250,12 @@ public final class AccountWriter {
             } else if (key.grants().isEmpty()) {
                 throw JsonObjectReader.invalid("a key that belongs to no user needs permissions");
             }
-            return write(AccountDirectory.recordName(key), AccountJson.encode(key)).thenApply(_ -> {
-                writeAuditEvent(author, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
-                return new CreatedKey(key, secret);
-            });
+            return write(AccountDirectory.recordName(key), AccountJson.encode(key))
+                    .thenApply(_ -> {
+                        writeAuditEvent(
+                                author, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
+                        return new CreatedKey(key, secret);
+                    });
         });
     }
 
@@ -273,10 +280,11 @@ public final class AccountWriter {
         return enqueue(
                 author,
                 NO_OWNER,
-                () -> write(AccountDirectory.recordName(role), AccountJson.encode(role)).thenApply(_ -> {
-                    writeAuditEvent(author, "role.changed", Map.of("name", name));
-                    return role;
-                }));
+                () -> write(AccountDirectory.recordName(role), AccountJson.encode(role))
+                        .thenApply(_ -> {
+                            writeAuditEvent(author, "role.changed", Map.of("name", name));
+                            return role;
+                        }));
     }
 
     /** Removes a role that no user has. */
@@ -344,10 +352,11 @@ public final class AccountWriter {
                         + SpellingSuggester.suggest(role, roleNames));
             }
         }
-        return write(AccountDirectory.recordName(user), AccountJson.encode(user)).thenApply(_ -> {
-            writeAuditEvent(author, event, Map.of("name", user.name()));
-            return user;
-        });
+        return write(AccountDirectory.recordName(user), AccountJson.encode(user))
+                .thenApply(_ -> {
+                    writeAuditEvent(author, event, Map.of("name", user.name()));
+                    return user;
+                });
     }
 
     private CompletionStage<Void> write(String recordName, String json) {
@@ -429,7 +438,8 @@ public final class AccountWriter {
             return CompletableFuture.failedFuture(new SynapException(ErrorCode.OVERLOADED));
         }
         queuedChanges++;
-        CompletionStage<T> next = queueTail.handle((_, _) -> change).thenCompose(queuedChange -> attempt(queuedChange, 1));
+        CompletionStage<T> next =
+                queueTail.handle((_, _) -> change).thenCompose(queuedChange -> attempt(queuedChange, 1));
         queueTail = next.whenComplete((_, _) -> onChangeCompleted());
         return next;
     }

@@ -131,6 +131,7 @@ public final class ApiKeyHandlers {
             caller.requireOwnerOrAdmin(key.user());
         }
         call.awaitAccounts(
-                accounts.writer().removeKey(caller.author(), id), removed -> caller.respondWithMessage("API key revoked"));
+                accounts.writer().removeKey(caller.author(), id),
+                removed -> caller.respondWithMessage("API key revoked"));
     }
 }

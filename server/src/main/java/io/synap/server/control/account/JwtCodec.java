@@ -110,8 +110,10 @@ public final class JwtCodec {
         if (!isValidSubject(subject)) {
             throw JsonObjectReader.invalid("the user of a token has 1 to " + SUBJECT_CHARS_MAX + " characters");
         }
-        JsonObject claims =
-                new JsonObject().put(SUBJECT, subject).put(ISSUED, nowSeconds()).put(EXPIRES, nowSeconds() + ttlSeconds);
+        JsonObject claims = new JsonObject()
+                .put(SUBJECT, subject)
+                .put(ISSUED, nowSeconds())
+                .put(EXPIRES, nowSeconds() + ttlSeconds);
         if (!issuer.isEmpty()) {
             claims.put(ISSUER, issuer);
         }

@@ -60,7 +60,8 @@ final class LoginHandlers {
         response.put("is_admin", caller.isAdministrator());
         response.put("enabled", true);
         response.put(
-                "permissions", GrantListJson.describe(caller.identity().permissions().grants()));
+                "permissions",
+                GrantListJson.describe(caller.identity().permissions().grants()));
         call.out().any(response);
     }
 

@@ -37,7 +37,7 @@ final class PasswordHash {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
         Cost used = cost;
-return text(used, salt, hash(password, used.memoryKib(), used.rounds(), LANES, salt, HASH_BYTES));
+        return text(used, salt, hash(password, used.memoryKib(), used.rounds(), LANES, salt, HASH_BYTES));
     }
 
     /** Whether this is the hash of the password. */
@@ -74,6 +74,11 @@ return text(used, salt, hash(password, used.memoryKib(), used.rounds(), LANES, s
     private static String text(Cost used, byte[] salt, byte[] hash) {
         Base64.Encoder encoder = Base64.getEncoder().withoutPadding();
         return "$argon2id$v=19$m=%d,t=%d,p=%d$%s$%s"
-                .formatted(used.memoryKib(), used.rounds(), LANES, encoder.encodeToString(salt), encoder.encodeToString(hash));
+                .formatted(
+                        used.memoryKib(),
+                        used.rounds(),
+                        LANES,
+                        encoder.encodeToString(salt),
+                        encoder.encodeToString(hash));
     }
 }

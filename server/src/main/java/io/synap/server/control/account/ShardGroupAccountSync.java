@@ -144,7 +144,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         boolean hasSameKey = in.readUTF().equals(accounts.issuers().adminKeyIssuerId());
         if (clusterAuthEnabled && !authEnabled) {
             throw new RpcRefusedException(
-                    "these servers have authentication disabled, but the cluster requires it; start them with auth.enabled: true");
+                    "these servers have authentication disabled, but the cluster requires it; start them with"
+                            + " auth.enabled: true");
         }
         if (clusterAuthEnabled && !hasSameKey) {
             throw new RpcRefusedException("these servers need the same key of the administrator as the cluster, or"

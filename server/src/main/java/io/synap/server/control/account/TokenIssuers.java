@@ -76,11 +76,15 @@ final class TokenIssuers {
             case ADMIN_KEY -> hasAdminKey() && issuer.equals(adminKeyIssuerId()) ? EffectivePermissions.ALL : null;
             case KEY -> {
                 ApiKey key = directory.key(name);
-                yield key != null && issuer.equals(issuerId(key)) && !key.isExpired(nowMillis) ? directory.permissionsOf(key) : null;
+                yield key != null && issuer.equals(issuerId(key)) && !key.isExpired(nowMillis)
+                        ? directory.permissionsOf(key)
+                        : null;
             }
             case USER -> {
                 User user = directory.user(name);
-                yield user != null && user.enabled() && issuer.equals(issuerId(user)) ? directory.permissionsOf(user) : null;
+                yield user != null && user.enabled() && issuer.equals(issuerId(user))
+                        ? directory.permissionsOf(user)
+                        : null;
             }
             default -> null;
         };

@@ -43,13 +43,16 @@ public final class TokenSecretSync {
      *
      * @param generatedSecretFile the secret's file in the data folder; empty if the configuration supplies the secret
      */
-    public static void connect(AccountAuthenticator accounts, Optional<Path> generatedSecretFile, GlobalStateSync sync) {
-        sync.schedulePeriodic("token secret", new TokenSecretSync(accounts.jwtCodec(), generatedSecretFile, sync)::refresh);
+    public static void connect(
+            AccountAuthenticator accounts, Optional<Path> generatedSecretFile, GlobalStateSync sync) {
+        sync.schedulePeriodic(
+                "token secret", new TokenSecretSync(accounts.jwtCodec(), generatedSecretFile, sync)::refresh);
     }
 
     private void refresh() throws IOException {
         Server leader = watchedLeader();
-        if (leader != null && (!leader.equals(leaderAtLastFetch) || System.nanoTime() - lastFetchNanos > RECHECK_NANOS)) {
+        if (leader != null
+                && (!leader.equals(leaderAtLastFetch) || System.nanoTime() - lastFetchNanos > RECHECK_NANOS)) {
             String secret = fetch();
             if (!secret.isEmpty() && leader.equals(watchedLeader())) {
                 jwtCodec.setSecret(secret);

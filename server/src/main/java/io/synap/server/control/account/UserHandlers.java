@@ -163,15 +163,16 @@ final class UserHandlers {
         };
         call.awaitAccounts(
                 accountWriter.changePermissions(caller.author(), name, change, current -> current),
-                changed ->
-                        caller.respondWithMessage("Role " + role + (granted ? " granted to user " : " revoked from user ") + name));
+                changed -> caller.respondWithMessage(
+                        "Role " + role + (granted ? " granted to user " : " revoked from user ") + name));
     }
 
     private void remove(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         String name = caller.name(0, USERNAME);
         call.awaitAccounts(
-                accountWriter.removeUser(caller.author(), name), removed -> caller.respondWithMessage("User " + name + " deleted"));
+                accountWriter.removeUser(caller.author(), name),
+                removed -> caller.respondWithMessage("User " + name + " deleted"));
     }
 
     private void listRoles(CommandCall call) {
@@ -202,6 +203,7 @@ final class UserHandlers {
         AccountCallContext caller = new AccountCallContext(call);
         String name = caller.name(0, "name");
         call.awaitAccounts(
-                accountWriter.removeRole(caller.author(), name), removed -> caller.respondWithMessage("Role " + name + " deleted"));
+                accountWriter.removeRole(caller.author(), name),
+                removed -> caller.respondWithMessage("Role " + name + " deleted"));
     }
 }

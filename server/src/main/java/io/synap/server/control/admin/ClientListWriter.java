@@ -32,7 +32,10 @@ final class ClientListWriter implements SlicedReplyWriter {
         int total = httpClients.size() + otherClients.size();
         int end = Math.min(total, nextIndex + CLIENTS_PER_BATCH);
         for (; nextIndex < end; nextIndex++) {
-            out.any(nextIndex < httpClients.size() ? httpClients.get(nextIndex).describe(nowNanos) : otherClients.get(nextIndex - httpClients.size()));
+            out.any(
+                    nextIndex < httpClients.size()
+                            ? httpClients.get(nextIndex).describe(nowNanos)
+                            : otherClients.get(nextIndex - httpClients.size()));
         }
         if (nextIndex < total) {
             return false;

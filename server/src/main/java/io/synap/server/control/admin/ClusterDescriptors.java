@@ -48,8 +48,8 @@ public final class ClusterDescriptors {
     private static final Field OPERATIONS = integer("operations", "The number of operations.");
     private static final Field HTTP_PORT = integer("http_port", "Its port for clients.");
     private static final Field RESP_PORT = integer("resp_port", "Its port for clients.");
-    private static final Field STAGE =
-            string("stage", "The state of the replication connection.").oneOf("connecting", "copying", "streaming", "away");
+    private static final Field STAGE = string("stage", "The state of the replication connection.")
+            .oneOf("connecting", "copying", "streaming", "away");
     private static final Field SILENT_SECONDS =
             number("silent_seconds", "The time since the last message.").canonically("silent_ms", Format.SECONDS);
 

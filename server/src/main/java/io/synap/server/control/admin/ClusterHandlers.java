@@ -208,7 +208,8 @@ final class ClusterHandlers {
             MemberStatus response = overview.responses().get(progress.member().name());
             if (response != null) {
                 out.name("http_port").number(response.clients().http());
-                response.connections().ifPresent(count -> out.name("connections").number(count));
+                response.connections()
+                        .ifPresent(count -> out.name("connections").number(count));
             }
             out.endObject();
         }

@@ -26,7 +26,9 @@ import io.synap.protocol.command.RedisCommandFlag;
 public final class PerformanceDescriptors {
     // Arguments.
     static final Field OPERATION = string(
-            "operation", "The name of the operation, such as kv.get, queue.publish, log.fsync, GET /api/v1/kv/{key} or custom.checkout_seconds.");
+            "operation",
+            "The name of the operation, such as kv.get, queue.publish, log.fsync, GET /api/v1/kv/{key} or"
+                    + " custom.checkout_seconds.");
     static final Field MEAN_MS = number("mean_ms", "The mean duration.");
     public static final Field FORMAT =
             string("format", "The form of the report; json by default.").oneOf("json", "html");
@@ -49,7 +51,8 @@ public final class PerformanceDescriptors {
             number("cpu_percent", "The processor time of the process; 100 is all processors.");
     private static final Field EVENT_LOOP_PERCENT =
             number("event_loop_percent", "The processor time of the busiest event loop.");
-    private static final Field ERROR_RATE_PERCENT = number("error_rate_percent", "Server errors as a percentage of all requests.");
+    private static final Field ERROR_RATE_PERCENT =
+            number("error_rate_percent", "Server errors as a percentage of all requests.");
     private static final Field SAMPLE_COUNT = integer("count", "How many values or operations were counted.");
     private static final Field SERIES_VALUE =
             VALUE.about("The value of a counter or a gauge, or the sum of a histogram.");
@@ -61,7 +64,9 @@ public final class PerformanceDescriptors {
             number("percent", "The value in percent."),
             optional(integer("threshold_percent", "The threshold above which a value is reported as a finding.")),
             LEVEL,
-            optional(integer("used_bytes", "The number of bytes in use."), integer("max_bytes", "The capacity in bytes.")));
+            optional(
+                    integer("used_bytes", "The number of bytes in use."),
+                    integer("max_bytes", "The capacity in bytes.")));
     static final Field RESOURCES =
             array("resources", PERFORMANCE_RESOURCE, "The use of processors, memory and disk, and the error rate.");
     private static final FieldSchema PERFORMANCE_FINDING = type(
@@ -75,7 +80,9 @@ public final class PerformanceDescriptors {
     static final Field FINDINGS =
             array("findings", PERFORMANCE_FINDING, "What is over its threshold, the worst first.");
     private static final FieldSchema CAPACITY = FieldSchema.of(
-            number("memory_percent", "The resident memory of the process as a percentage of the machine's or container's."),
+            number(
+                    "memory_percent",
+                    "The resident memory of the process as a percentage of the machine's or container's."),
             number("data_percent", "The stored data as a percentage of its limit."),
             number("disk_percent", "The used part of the file system that holds the data."));
     private static final FieldSchema LOAD = FieldSchema.of(

@@ -134,12 +134,17 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
      * Gathers batches until the page is full. The page ends with a name that the client may see, because the cursor
      * reveals it; see {@link ResourceAccessFilter#filter}.
      */
-    private Page fillPage(ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
+    private Page fillPage(
+            ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
         List<Item> items = new ArrayList<>();
         Bytes from = after;
         do {
-            Page batch = gather(shards, accessFilter, from, accessFilter.allowsAllNames() ? limit : Math.max(limit, NAMES_PER_BATCH));
+            Page batch = gather(
+                    shards,
+                    accessFilter,
+                    from,
+                    accessFilter.allowsAllNames() ? limit : Math.max(limit, NAMES_PER_BATCH));
             items.addAll(batch.items());
             from = batch.last();
         } while (from != null && items.size() < limit);
@@ -148,7 +153,8 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
                 : new Page(items.subList(0, limit), items.get(limit - 1).name());
     }
 
-    private Page gather(ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
+    private Page gather(
+            ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
         byte[] request = ShardGroupRpcCodec.encode(out -> {
             ShardGroupRpcCodec.write(out, after == null ? new byte[0] : after.toArray());
@@ -168,12 +174,13 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         NativeByteString text = new NativeByteString();
         List<Item> visible = merged.stream()
                 .limit(limit)
-                .filter(item ->
-                        item.exists() && accessFilter.contains(text.set(item.name().toArray())))
+                .filter(item -> item.exists()
+                        && accessFilter.contains(text.set(item.name().toArray())))
                 .filter(item -> item.relatedName().length() == 0
                         || accessFilter.contains(text.set(item.relatedName().toArray())))
                 .toList();
-        return new Page(visible, merged.size() < limit ? null : merged.get(limit - 1).name());
+        return new Page(
+                visible, merged.size() < limit ? null : merged.get(limit - 1).name());
     }
 
     private CompletionStage<Page> start(CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {

@@ -27,7 +27,8 @@ public final class InternalQueues {
     private InternalQueues() {}
 
     public static boolean isInternal(byte[] name) {
-        return name.length >= INTERNAL_PREFIX.length && Arrays.equals(name, 0, INTERNAL_PREFIX.length, INTERNAL_PREFIX, 0, INTERNAL_PREFIX.length);
+        return name.length >= INTERNAL_PREFIX.length
+                && Arrays.equals(name, 0, INTERNAL_PREFIX.length, INTERNAL_PREFIX, 0, INTERNAL_PREFIX.length);
     }
 
     /**
@@ -35,12 +36,14 @@ public final class InternalQueues {
      * correct even before log analysis has started. Job types are stored in the same shard as their queues.
      */
     public static boolean hasServerJobs(ShardAccessor access, NativeRange queue) {
-        if (queue.length() <= JOB_QUEUE_PREFIX.length || !RawMemory.same(queue.address(), JOB_QUEUE_PREFIX.length, JOB_QUEUE_PREFIX)) {
+        if (queue.length() <= JOB_QUEUE_PREFIX.length
+                || !RawMemory.same(queue.address(), JOB_QUEUE_PREFIX.length, JOB_QUEUE_PREFIX)) {
             return false;
         }
         String name = new String(queue.toArray(), UTF_8);
         return BUILT_IN_QUEUES.contains(name)
-                || JobStorageNames.isWebhook(name.substring(JOB_QUEUE_PREFIX.length), key -> eventData(access, queue, key));
+                || JobStorageNames.isWebhook(
+                        name.substring(JOB_QUEUE_PREFIX.length), key -> eventData(access, queue, key));
     }
 
     /** Returns the data of the event with this key in the job room of the queue's shard, or an empty string. */

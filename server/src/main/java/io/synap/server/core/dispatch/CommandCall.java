@@ -218,7 +218,8 @@ public interface CommandCall {
         }
         room.set(OperationRequester.requestRoom(requester.requestId()));
         boolean mayWrite = permissions.allows(PermissionDomain.STREAM, Permission.WRITE, room.address(), room.length());
-        return new OperationRequester(requester.requestId(), requester.userId(), requester.hasRequestRoom() && mayWrite);
+        return new OperationRequester(
+                requester.requestId(), requester.userId(), requester.hasRequestRoom() && mayWrite);
     }
 
     /** Records whether the command created a resource. REST then responds with 201 instead of 200. */

@@ -77,7 +77,8 @@ public final class CommandMetricsRecorder {
         CommandMetricLabels labels = CommandMetricLabels.of(command);
         ResourceMetricFamily family = labels.family();
         if (family != null) {
-            return resourceCounter(resourceCounters.get().computeIfAbsent(family, metrics::newResourceCounters), labels.operation());
+            return resourceCounter(
+                    resourceCounters.get().computeIfAbsent(family, metrics::newResourceCounters), labels.operation());
         }
         KvCounters loopCounters = counters.get();
         KvLatencyTimer timer = timers.get();

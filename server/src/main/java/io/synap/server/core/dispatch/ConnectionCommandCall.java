@@ -192,7 +192,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
             return;
         }
         setAwaitingHook(true);
-        await(ready.whenCompleteAsync((_, _) -> setAwaitingHook(false), executor().timers()), _ -> result.run());
+        await(
+                ready.whenCompleteAsync(
+                        (_, _) -> setAwaitingHook(false), executor().timers()),
+                _ -> result.run());
     }
 
     /** Starts the subscription that the command has opened, if any. The reply must be written. */

@@ -40,6 +40,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
     private final byte[] head;
     /** How many more events may be sent, or {@link #UNBOUNDED}. */
     private long credit;
+
     private @Nullable String cursor;
     private @Nullable SubscriptionHandle subscription;
     private boolean started;
@@ -164,8 +165,9 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
             connection.metrics().slowConsumer();
         }
         // Wherever the shard has migrated to, the client only has to resubscribe.
-        SynapException clientError =
-                reason instanceof ShardNotServedException notServed ? ShardNotServedException.moving(notServed.shard()) : reason;
+        SynapException clientError = reason instanceof ShardNotServedException notServed
+                ? ShardNotServedException.moving(notServed.shard())
+                : reason;
         String subscriptionName = name;
         if (subscriptionName != null) {
             connection.subscriptions().remove(subscriptionName);

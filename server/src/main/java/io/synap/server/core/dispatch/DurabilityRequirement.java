@@ -56,7 +56,10 @@ public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMi
      */
     public static DurabilityRequirement of(RequestParameters parameters) {
         return parameters.has(DISK) || parameters.has(REPLICAS)
-                ? of(parameters.textOrNull(DISK), parameters.integer(REPLICAS, 0), parameters.integer(TIMEOUT, DEFAULT_TIMEOUT_MILLIS))
+                ? of(
+                        parameters.textOrNull(DISK),
+                        parameters.integer(REPLICAS, 0),
+                        parameters.integer(TIMEOUT, DEFAULT_TIMEOUT_MILLIS))
                 : DEFAULT;
     }
 

@@ -35,7 +35,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     /** The maximum number of hook calls per command. They are made sequentially. */
     private static final int HOOK_CALLS_MAX = 100;
 
-    private static final List<String> START_FIELDS = List.of("from", "time", "cursor", "epoch", "offset", "from_offset");
+    private static final List<String> START_FIELDS =
+            List.of("from", "time", "cursor", "epoch", "offset", "from_offset");
     private static final Pattern FROM = Pattern.compile("first|last|next|\\d{1,18}(-\\d{1,18})?");
     private static final Pattern WILDCARD = Pattern.compile("(^|\\.)[*>#]($|\\.)");
 
@@ -82,13 +83,16 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
             return new NamespacePolicy(presence, info, null);
         }
         JsonObjectReader response = hookResponses(
-                        HookType.SUBSCRIBE, HookNamespaceAuthorizer::validateSubscribeResponse, () -> List.of(roomSubscribeRequest(call, room)))
+                        HookType.SUBSCRIBE,
+                        HookNamespaceAuthorizer::validateSubscribeResponse,
+                        () -> List.of(roomSubscribeRequest(call, room)))
                 .getFirst();
         String from = response.has("from") ? response.any("from").asText() : null;
         String command = executor.currentReply().commandName();
         if (from != null && command.startsWith("stream.") && !command.equals("stream.subscribe")) {
             throw new SynapException(
-                    ErrorCode.HOOK_REFUSED, "the backend has set the start position, so only stream.subscribe reads this room");
+                    ErrorCode.HOOK_REFUSED,
+                    "the backend has set the start position, so only stream.subscribe reads this room");
         }
         return new NamespacePolicy(presence, response.has("info") ? response.any("info") : info, from);
     }
@@ -130,14 +134,15 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                     HookNamespaceAuthorizer::validateSubscribeResponse,
                     () -> guarded.stream()
                             .distinct()
-                            .map(channelName ->
-                                    hookRequest(call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channel.set(channelName)))
+                            .map(channelName -> hookRequest(
+                                    call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channel.set(channelName)))
                             .toList());
         }
     }
 
     @Override
-    public JsonObjectReader authorizePublish(CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
+    public JsonObjectReader authorizePublish(
+            CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
         call.accessFilter().unguarded().require(name);
         if (call.accessFilter().contains(name)) {
             return call.payload();
@@ -162,7 +167,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                         .toList());
         ObjectNode batch = JsonNodeFactory.instance.objectNode();
         for (int i = 0; i < messages.size(); i++) {
-            batch.withArray("events").add(messages.get(i).toPayload(responses.get(i).find("data")));
+            batch.withArray("events")
+                    .add(messages.get(i).toPayload(responses.get(i).find("data")));
         }
         return JsonObjectReader.of(batched ? batch : batch.path("events").path(0));
     }
@@ -175,7 +181,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         if (domain == PermissionDomain.STREAM) {
             ensureServed(name);
         }
-        if (namespace.publishers() == Namespace.Publishers.SUBSCRIBERS && !reply.isSubscribedTo(domain, name.toArray())) {
+        if (namespace.publishers() == Namespace.Publishers.SUBSCRIBERS
+                && !reply.isSubscribedTo(domain, name.toArray())) {
             throw refusal(namespace, "a client publishes only on a connection that is subscribed to the name");
         }
     }
@@ -204,7 +211,9 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
 
     /** The hook responses for the current command. The first call aborts the handler, which is retried with them. */
     private List<JsonObjectReader> hookResponses(
-            HookType hook, Function<JsonObjectReader, JsonObjectReader> validator, Supplier<List<ObjectNode>> requestSupplier) {
+            HookType hook,
+            Function<JsonObjectReader, JsonObjectReader> validator,
+            Supplier<List<ObjectNode>> requestSupplier) {
         PendingReply reply = executor.currentReply();
         CompletableFuture<List<JsonObjectReader>> responses = reply.hookResponses;
         if (responses != null) {
@@ -216,12 +225,14 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         }
         List<ObjectNode> requests = requestSupplier.get();
         if (requests.size() > HOOK_CALLS_MAX) {
-            throw JsonObjectReader.invalid("a command has at most " + HOOK_CALLS_MAX + " names that the backend must allow");
+            throw JsonObjectReader.invalid(
+                    "a command has at most " + HOOK_CALLS_MAX + " names that the backend must allow");
         }
         responses = CompletableFuture.completedFuture(new ArrayList<>());
         for (ObjectNode hookRequest : requests) {
-            responses = responses.thenCompose(
-                    collected -> hookClient.authorize(hook, hookRequest, validator).thenApply(response -> {
+            responses = responses.thenCompose(collected -> hookClient
+                    .authorize(hook, hookRequest, validator)
+                    .thenApply(response -> {
                         collected.add(response);
                         return collected;
                     }));

@@ -53,7 +53,8 @@ public interface NamespaceAuthorizer {
      *
      * @param isBatch whether the handler takes the messages of a payload from its field {@code events}
      */
-    default JsonObjectReader authorizePublish(CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
+    default JsonObjectReader authorizePublish(
+            CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
         call.accessFilter().require(name);
         return call.payload();
     }

@@ -379,7 +379,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         if (commandCounter != null) {
             CommandMetricsRecorder.Status successStatus =
                     missed || cancelled ? CommandMetricsRecorder.Status.MISS : CommandMetricsRecorder.Status.OK;
-            commandCounter.record(hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : successStatus, nanos, subject, span);
+            commandCounter.record(
+                    hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : successStatus,
+                    nanos,
+                    subject,
+                    span);
         }
     }
 
@@ -391,7 +395,8 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** The client's ID of the request, otherwise the ID of its trace, otherwise the server's ID. */
     @Override
     public final String correlationId() {
-        String trace = hasClientRequestId() ? "" : Traceparent.of(sentTraceparent()).traceId();
+        String trace =
+                hasClientRequestId() ? "" : Traceparent.of(sentTraceparent()).traceId();
         return trace.isEmpty() ? requestId() : trace;
     }
 

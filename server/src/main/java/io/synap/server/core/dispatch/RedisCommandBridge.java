@@ -46,7 +46,10 @@ public interface RedisCommandBridge {
      * @throws WalFullException if the log has no capacity; nothing has changed
      */
     CompletableFuture<byte[]> execute(
-            List<byte[]> arguments, AccessControl.Client client, ConnectionState connection, Consumer<byte[]> replyCheck);
+            List<byte[]> arguments,
+            AccessControl.Client client,
+            ConnectionState connection,
+            Consumer<byte[]> replyCheck);
 
     /** Executes a command that removes no data, and so needs no reply check. */
     default CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client) {

@@ -24,7 +24,12 @@ final class ReplicaAckWait {
      * @param syncPosition the log position that must be synced here before the reply is sent; 0 for none
      * @param waitMillisMax limits the client's timeout
      */
-    ReplicaAckWait(ReplicaAckBarrier ackBarrier, PendingReply reply, long writePosition, long syncPosition, long waitMillisMax) {
+    ReplicaAckWait(
+            ReplicaAckBarrier ackBarrier,
+            PendingReply reply,
+            long writePosition,
+            long syncPosition,
+            long waitMillisMax) {
         this.ackBarrier = ackBarrier;
         this.reply = reply;
         this.required = reply.durability();

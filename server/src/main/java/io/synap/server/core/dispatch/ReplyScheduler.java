@@ -249,7 +249,11 @@ public final class ReplyScheduler {
         long reservedBytes = size <= UNCOUNTED_BYTES || reply.writes() ? 0 : 2L * size;
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         if (reservedBytes > 0 && !heapBudget.tryReserveForParsing(reservedBytes, 0)) {
-            fail(reply, reservedBytes > heapBudget.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : heapBudget.overloadedError());
+            fail(
+                    reply,
+                    reservedBytes > heapBudget.bytesMax()
+                            ? new SynapException(ErrorCode.REPLY_TOO_LARGE)
+                            : heapBudget.overloadedError());
             runInNextIteration(() -> complete(reply));
             return;
         }
@@ -299,7 +303,10 @@ public final class ReplyScheduler {
             return;
         } catch (ShardBusyException e) {
             if (tryAwaitShard(
-                    reply, e, reply.writes(), reply.writes() ? resumed -> runSlice(resumed, slice) : this::rerunIfConnected)) {
+                    reply,
+                    e,
+                    reply.writes(),
+                    reply.writes() ? resumed -> runSlice(resumed, slice) : this::rerunIfConnected)) {
                 return;
             }
         } catch (RuntimeException e) {
@@ -451,7 +458,8 @@ public final class ReplyScheduler {
             syncBarrier.await(position, span::endSyncWait);
         }
         if (reply.awaitsReplicas()) {
-            new ReplicaAckWait(replicaAckBarrier, reply, access.lastWrite(), position, limits.waitMillisMax()).begin(timers);
+            new ReplicaAckWait(replicaAckBarrier, reply, access.lastWrite(), position, limits.waitMillisMax())
+                    .begin(timers);
         } else {
             reply.send(position);
         }
@@ -528,7 +536,9 @@ public final class ReplyScheduler {
 
     /** Fails the replies that have waited too long for the log. */
     public void failOverdue(long nowNanos) {
-        for (PendingReply expired = logCapacityQueue.pollOverdue(nowNanos); expired != null; expired = logCapacityQueue.pollOverdue(nowNanos)) {
+        for (PendingReply expired = logCapacityQueue.pollOverdue(nowNanos);
+                expired != null;
+                expired = logCapacityQueue.pollOverdue(nowNanos)) {
             LimitHitCounter.LOG_BUFFER.recordHit();
             expired.holdsLaterCommands(false);
             expired.fail(ErrorCode.OVERLOADED, LOG_FULL_MESSAGE);
@@ -543,7 +553,8 @@ public final class ReplyScheduler {
             reply.fail(ErrorCode.MOVED, "another group of the cluster serves shard " + notServed.shard());
         } else if (reason instanceof SynapException error) {
             if (error.code() == ErrorCode.NO_PERMISSION) {
-                reply.identity().auditRefusal(reply.commandName(), reply.authState().host(), error);
+                reply.identity()
+                        .auditRefusal(reply.commandName(), reply.authState().host(), error);
             }
             reply.fail(error.code(), String.valueOf(error.getMessage()));
             if (error instanceof RetryAfterException retryAfter) {
@@ -551,7 +562,10 @@ public final class ReplyScheduler {
             }
         } else {
             try (var _ = RequestLoggingContext.of(reply)) {
-                LOG.atError().addKeyValue("path", reply.label()).setCause(failure).log("a request failed");
+                LOG.atError()
+                        .addKeyValue("path", reply.label())
+                        .setCause(failure)
+                        .log("a request failed");
             }
             reply.fail(ErrorCode.INTERNAL, "an unexpected error; see the server's log for this request id");
         }

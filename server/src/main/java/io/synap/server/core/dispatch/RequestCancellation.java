@@ -16,7 +16,8 @@ public final class RequestCancellation {
     private static final Field REQUEST_ID =
             Field.any("request_id", "The ID of an earlier request on this WebSocket: a string or an integer.");
     private static final Field CANCELLED = Field.flag(
-            "cancelled", "Whether the request consumed nothing and failed with CANCELLED. If not, it gets its normal reply.");
+            "cancelled",
+            "Whether the request consumed nothing and failed with CANCELLED. If not, it gets its normal reply.");
 
     // Exempt from rate limits, so that a client that has exhausted its quota can still cancel its waits.
     public static final CommandSpec CANCEL = ALL.other(Permission.READ, "connection.cancel", "Ends a waiting request.")

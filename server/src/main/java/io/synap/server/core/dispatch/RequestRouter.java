@@ -93,7 +93,8 @@ final class RequestRouter {
         }
         if (failure instanceof LeaderRequiredException required
                 && (required.prerequisite == null || reply.runsOnMember())) {
-            return requestPrerequisite(reply, required.prerequisite) || forward(reply, ShardGroupTopology.LEADER, required);
+            return requestPrerequisite(reply, required.prerequisite)
+                    || forward(reply, ShardGroupTopology.LEADER, required);
         }
         if (failure instanceof SynapException refusal && isCausedByRoleChange(reply, refusal.code())) {
             if (!access.hasChanged() && !reply.rerouted && !reply.isDeferred()) {
@@ -157,7 +158,8 @@ final class RequestRouter {
 
     private boolean forward(PendingReply reply, ShardNotServedException notServed) {
         // CLUSTER_REFUSED is final: a node started from a copy of a shard group has no group to forward to.
-        SynapException refusal = notServed.code() == ErrorCode.CLUSTER_REFUSED ? notServed : access.forwardingRefusal(notServed.shard());
+        SynapException refusal =
+                notServed.code() == ErrorCode.CLUSTER_REFUSED ? notServed : access.forwardingRefusal(notServed.shard());
         if (refusal != null) {
             ReplyScheduler.fail(reply, refusal);
             return false;

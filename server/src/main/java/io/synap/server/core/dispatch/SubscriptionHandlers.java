@@ -13,7 +13,8 @@ public final class SubscriptionHandlers {
     private static void credit(CommandCall call) {
         String name = call.payload().text(CommonCommandFields.SUBSCRIPTION);
         long amount = IntegerArguments.inRange(call.payload(), CommonCommandFields.CREDIT);
-        long totalCredit = subscriptions(call).addCredit(name, amount, call.payload().flag("replace"));
+        long totalCredit =
+                subscriptions(call).addCredit(name, amount, call.payload().flag("replace"));
         call.out()
                 .beginObject()
                 .name("subscription")

@@ -1,13 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.netty.util.concurrent.EventExecutor;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.AccessControl;
-import io.synap.server.core.node.ShardAccessor;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * Signals that a command was refused in a later event loop iteration without changing anything, so it can be

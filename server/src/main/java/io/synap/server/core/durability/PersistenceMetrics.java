@@ -68,7 +68,8 @@ public final class PersistenceMetrics implements RequestMetricSource {
                 "log_bytes_written_total",
                 "Bytes written to the operation log.",
                 points -> points.add(nodePersistence.log().written()));
-        families.gauge("log_bytes", "Bytes of the operation log on disk.", points -> points.add(logBytes(nodePersistence)));
+        families.gauge(
+                "log_bytes", "Bytes of the operation log on disk.", points -> points.add(logBytes(nodePersistence)));
         families.gauge(
                 "log_disk_full",
                 "1 while writes are refused because the disk has no space for the operation log, otherwise 0.",
@@ -87,11 +88,13 @@ public final class PersistenceMetrics implements RequestMetricSource {
         families.gauge(
                 "snapshot_last_success_timestamp_seconds",
                 "Time of the last complete snapshot, in seconds since 1970; 0 if there is none.",
-                points -> points.add(snapshots.isEmpty() ? 0 : snapshots.getFirst().takenMillis() / 1000.0));
+                points -> points.add(
+                        snapshots.isEmpty() ? 0 : snapshots.getFirst().takenMillis() / 1000.0));
         families.gauge(
                 "snapshot_last_bytes",
                 "Size of the last complete snapshot; 0 if there is none.",
-                points -> points.add(snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes()));
+                points -> points.add(
+                        snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes()));
         families.gauge(
                 "snapshot_last_duration_seconds",
                 "Duration of the last snapshot since the start; 0 if there is none.",

@@ -107,7 +107,8 @@ public final class ReplicaAckBarrier {
      */
     public Waiter await(long position, int requiredAcks, boolean onDisk, Runnable action) {
         Waiter waiter = new Waiter(position, new AckRequirement(requiredAcks, onDisk), action);
-        waiters.computeIfAbsent(waiter.requirement, requirement -> new TreeSet<>(ORDER)).add(waiter);
+        waiters.computeIfAbsent(waiter.requirement, requirement -> new TreeSet<>(ORDER))
+                .add(waiter);
         count++;
         hasWaiters = true;
         if (replicas != null) {

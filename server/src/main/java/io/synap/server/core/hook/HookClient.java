@@ -163,7 +163,8 @@ public final class HookClient {
                 .start()
                 .whenComplete((_, failure) -> {
                     if (failure != null && attempt < DISCONNECT_ATTEMPTS) {
-                        context.owner().setTimer(RETRY_MILLIS << attempt, _ -> sendDisconnect(id, notification, attempt + 1));
+                        context.owner()
+                                .setTimer(RETRY_MILLIS << attempt, _ -> sendDisconnect(id, notification, attempt + 1));
                     } else {
                         disconnectsRunning--;
                         sendNextDisconnect();
@@ -214,7 +215,8 @@ public final class HookClient {
                 return Future.failedFuture(failure);
             }
             return context.executeBlocking(() -> List.of(InetAddress.getAllByName(options.getHost())))
-                    .compose(addresses -> ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(addresses)))
+                    .compose(addresses ->
+                            ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(addresses)))
                     .onSuccess(opened -> fallback = ConnectionRace.server(
                             opened.connection().remoteAddress().hostAddress(), options.getPort()));
         });
@@ -302,7 +304,9 @@ public final class HookClient {
             T value;
             try {
                 value = parser.apply(
-                        status == 204 || hook == HookType.DISCONNECT ? JsonObjectReader.of(null) : parseObject(responseBody));
+                        status == 204 || hook == HookType.DISCONNECT
+                                ? JsonObjectReader.of(null)
+                                : parseObject(responseBody));
             } catch (SynapException e) {
                 fail("its response is not valid", String.valueOf(e.getMessage()));
                 return;

@@ -53,7 +53,8 @@ final class HookIdentity implements ClientIdentity {
         if (!isValid()) {
             return EffectivePermissions.NONE;
         }
-        EffectivePermissions upperBound = assignedUserPermissions == null ? authenticated.permissions() : assignedUserPermissions;
+        EffectivePermissions upperBound =
+                assignedUserPermissions == null ? authenticated.permissions() : assignedUserPermissions;
         CachedPermissions cached = cache;
         if (cached == null || cached.upperBound() != upperBound) {
             EffectivePermissions granted = connectResponse.grants() == null
@@ -69,7 +70,9 @@ final class HookIdentity implements ClientIdentity {
 
     @Override
     public EffectivePermissions permissionsAs(String name) {
-        return assignedUserPermissions == null && name.equals(user()) ? authenticated.permissionsAs(name) : ClientIdentity.super.permissionsAs(name);
+        return assignedUserPermissions == null && name.equals(user())
+                ? authenticated.permissionsAs(name)
+                : ClientIdentity.super.permissionsAs(name);
     }
 
     @Override

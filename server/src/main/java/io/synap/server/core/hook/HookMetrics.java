@@ -33,8 +33,8 @@ public final class HookMetrics implements MetricSource {
         families.counter(
                 "hook_calls_total",
                 "Calls to the backend of the application, by result.",
-                points -> calls.forEach(
-                        (outcome, count) -> points.add(count.sum(), "hook", outcome.hook().text(), "result", outcome.result())));
+                points -> calls.forEach((outcome, count) ->
+                        points.add(count.sum(), "hook", outcome.hook().text(), "result", outcome.result())));
         families.sparseHistogram(
                 "hook_duration_seconds",
                 "Time from the start of a call to the backend to its end.",

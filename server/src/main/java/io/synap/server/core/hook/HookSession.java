@@ -90,7 +90,8 @@ public final class HookSession {
     }
 
     /** Restores a session from the output of {@link #toForwardingHeader}. */
-    public static HookSession fromForwardingHeader(HookClient hookClient, String header, ConnectionAuthState authState) {
+    public static HookSession fromForwardingHeader(
+            HookClient hookClient, String header, ConnectionAuthState authState) {
         JsonNode json = BoundedJsonParser.read(Base64.getDecoder().decode(header));
         HookSession hookSession = new HookSession(hookClient, (ObjectNode) json.path("client"), State.SETTLED);
         if (json.has("answer")) {
@@ -145,7 +146,8 @@ public final class HookSession {
         return response.whenComplete((accepted, failure) -> onConnectCompleted(accepted, failure, authState));
     }
 
-    private void onConnectCompleted(@Nullable ConnectResponse accepted, @Nullable Throwable failure, ConnectionAuthState authState) {
+    private void onConnectCompleted(
+            @Nullable ConnectResponse accepted, @Nullable Throwable failure, ConnectionAuthState authState) {
         state = State.CONNECTED;
         if (accepted != null) {
             apply(accepted, authState);
@@ -162,7 +164,8 @@ public final class HookSession {
     private void apply(ConnectResponse accepted, ConnectionAuthState authState) {
         connectResponse = accepted;
         HookSettings settings = hookClient.settings();
-        authState.restrictIdentity(identity -> identity.hasAccount() ? identity : new HookIdentity(identity, accepted, settings, hookClient.clock()));
+        authState.restrictIdentity(identity ->
+                identity.hasAccount() ? identity : new HookIdentity(identity, accepted, settings, hookClient.clock()));
     }
 
     /**

@@ -40,7 +40,8 @@ public final class ConnectionBufferBudget {
      */
     public boolean reserveForIdle(long bytes) {
         long max = bytesMax / 4;
-        return reservedForIdle.getAndUpdate(reserved -> reserved + bytes <= max ? reserved + bytes : reserved) + bytes <= max;
+        return reservedForIdle.getAndUpdate(reserved -> reserved + bytes <= max ? reserved + bytes : reserved) + bytes
+                <= max;
     }
 
     public void releaseForIdle(long bytes) {

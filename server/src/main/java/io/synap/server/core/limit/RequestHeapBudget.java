@@ -93,7 +93,9 @@ public final class RequestHeapBudget {
     private boolean tryReserveUnlessWithheld(long bytes, long limit) {
         // An eighth of the budget is always available, so that clients can still delete the objects that fill the heap.
         long effectiveLimit = Math.max(bytesMax / 8, limit - RetainedHeapLimit.withheldBytes());
-        return reservedBytes.getAndUpdate(reserved -> reserved + bytes <= effectiveLimit ? reserved + bytes : reserved) + bytes <= effectiveLimit;
+        return reservedBytes.getAndUpdate(reserved -> reserved + bytes <= effectiveLimit ? reserved + bytes : reserved)
+                        + bytes
+                <= effectiveLimit;
     }
 
     /**
@@ -105,7 +107,11 @@ public final class RequestHeapBudget {
      * @param callback receives null when the memory is reserved, or an error after a timeout
      */
     public void await(
-            long bytes, long heldBytes, EventExecutor timers, Executor loop, Consumer<@Nullable SynapException> callback) {
+            long bytes,
+            long heldBytes,
+            EventExecutor timers,
+            Executor loop,
+            Consumer<@Nullable SynapException> callback) {
         Waiter waiter = new Waiter(bytes, heldBytes, loop, callback, new AtomicReference<>());
         synchronized (waiters) {
             waiter.timeout().set(timers.schedule(() -> onTimeout(waiter), waitMillisMax, TimeUnit.MILLISECONDS));
@@ -174,7 +180,8 @@ public final class RequestHeapBudget {
         refusedCount.increment();
         return LimitHitCounter.REQUEST_MEMORY.recordRefusal(new SynapException(
                 ErrorCode.BODY_TOO_LARGE,
-                "the request, or the number of its parts, is too large for the memory for requests, " + describeLimit()));
+                "the request, or the number of its parts, is too large for the memory for requests, "
+                        + describeLimit()));
     }
 
     private String describeLimit() {

@@ -69,7 +69,8 @@ public final class RetainedHeapLimit {
      * @param usedBytes the heap in use, including garbage but excluding requests
      * @param fullGc runs a full garbage collection
      */
-    RetainedHeapLimit(long heapBytes, boolean isMember, LongSupplier usedBytes, Runnable fullGc, LongSupplier nanoClock) {
+    RetainedHeapLimit(
+            long heapBytes, boolean isMember, LongSupplier usedBytes, Runnable fullGc, LongSupplier nanoClock) {
         this.heapBytes = heapBytes;
         this.fullBytes = percent(FULL_PERCENT) + (isMember ? MEMBER_BYTES : 0);
         this.usedBytes = usedBytes;

@@ -29,7 +29,8 @@ final class LoggerAliases {
         Properties aliases = load();
         for (String released : aliases.stringPropertyNames()) {
             String logger = aliases.getProperty(released);
-            if (nearestAncestor(logger, configured.keySet()).stream().allMatch(ancestor -> isWithin(released, ancestor))) {
+            if (nearestAncestor(logger, configured.keySet()).stream()
+                    .allMatch(ancestor -> isWithin(released, ancestor))) {
                 nearestAncestor(released, configured.keySet())
                         .ifPresent(name -> levels.put(logger, Objects.requireNonNull(configured.get(name))));
             }

@@ -51,7 +51,8 @@ final class OtlpLogSender implements ServerLogSender {
             Optional<String> url, CollectorAuthHeader authorization, Map<String, String> environment, String version)
             throws IOException {
         this.authorization = authorization;
-        Map<String, String> overrides = new HashMap<>(Map.of("otel.logs.exporter", "otlp", "otel.sdk.disabled", "false"));
+        Map<String, String> overrides =
+                new HashMap<>(Map.of("otel.logs.exporter", "otlp", "otel.sdk.disabled", "false"));
         url.ifPresent(address -> overrides.put("otel.exporter.otlp.logs.endpoint", address));
         try {
             sdk = OtelSettings.builder("logs", environment, overrides, version)
@@ -109,7 +110,8 @@ final class OtlpLogSender implements ServerLogSender {
                 .setAttribute("thread.name", line.getThreadName());
         IThrowableProxy failure = line.getThrowableProxy();
         if (failure != null) {
-            logRecord.setAttribute("exception.type", failure.getClassName())
+            logRecord
+                    .setAttribute("exception.type", failure.getClassName())
                     .setAttribute("exception.message", String.valueOf(failure.getMessage()))
                     .setAttribute("exception.stacktrace", ThrowableProxyUtil.asString(failure));
         }

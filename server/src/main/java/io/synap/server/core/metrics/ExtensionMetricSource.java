@@ -37,8 +37,8 @@ public final class ExtensionMetricSource implements MetricSource {
 
     private ObjLongConsumer<String> newTimer(String name, String help, String label, Set<String> values) {
         Map<String, Histogram> series = new ConcurrentHashMap<>();
-        timers.add(families ->
-                families.histogram(name, help, points -> series.forEach((value, histogram) -> points.add(histogram, label, value))));
+        timers.add(families -> families.histogram(
+                name, help, points -> series.forEach((value, histogram) -> points.add(histogram, label, value))));
         return (value, millis) -> {
             series.keySet().retainAll(values);
             series.computeIfAbsent(value, _ -> Histogram.ofWork()).record(millis);

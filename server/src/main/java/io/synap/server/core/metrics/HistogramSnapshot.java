@@ -61,7 +61,8 @@ public final class HistogramSnapshot {
             }
             newCounts[bucket]++;
         }
-        return new HistogramSnapshot(bounds, newCounts, sum + Arrays.stream(values).sum());
+        return new HistogramSnapshot(
+                bounds, newCounts, sum + Arrays.stream(values).sum());
     }
 
     /** Returns the sum of two snapshots with the same buckets. */

@@ -33,7 +33,9 @@ final class BatchClock {
     }
 
     private static long shift(long millis, long deltaMillis) {
-        return millis > Long.MAX_VALUE - Math.max(0, deltaMillis) || millis == Long.MAX_VALUE ? Long.MAX_VALUE : millis + deltaMillis;
+        return millis > Long.MAX_VALUE - Math.max(0, deltaMillis) || millis == Long.MAX_VALUE
+                ? Long.MAX_VALUE
+                : millis + deltaMillis;
     }
 
     private long wallOffsetMillis() {

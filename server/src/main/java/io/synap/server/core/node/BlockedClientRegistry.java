@@ -178,7 +178,8 @@ public final class BlockedClientRegistry {
             Name name = new Name(kind, Bytes.of(bytes), HashSlots.shardOf(bytes), database, sorted);
             WaitQueueEntry entry = new WaitQueueEntry(name, waiter);
             waiter.entries.add(entry);
-            waitQueues.compute(name, (mapKey, waitQueue) -> (waitQueue == null ? new WaitQueue() : waitQueue).add(entry));
+            waitQueues.compute(
+                    name, (mapKey, waitQueue) -> (waitQueue == null ? new WaitQueue() : waitQueue).add(entry));
             counts.incrementAndGet(name.shard);
         }
         return waiter;

@@ -46,7 +46,8 @@ public final class CrossShardKeyScanner {
             try {
                 shardCursor = cursor >>> 6;
                 if ((shardCursor & ROOM_PHASE_FLAG) != 0) {
-                    shardCursor = scanRooms(shard.streams().roomIndex(), shardCursor & ROOM_PHASE_FLAG - 1, countHint, roomVisitor);
+                    shardCursor = scanRooms(
+                            shard.streams().roomIndex(), shardCursor & ROOM_PHASE_FLAG - 1, countHint, roomVisitor);
                 } else {
                     shardCursor = shard.scanner().scan(shardCursor, countHint, access.now(), visitor);
                     shardCursor = shardCursor == 0 && roomCount(shard) > 0 ? ROOM_PHASE_FLAG : shardCursor;

@@ -148,7 +148,8 @@ public final class DataNode {
     /** Creates an accessor, to be used by one thread only. */
     public synchronized ShardAccessor newAccess() {
         RandomGenerator accessorRandom = newRandom();
-        return new ShardAccessor(this, new WriteAdmissionControl(this, new KeyEvictor(this, accessorRandom, evictedKeys)));
+        return new ShardAccessor(
+                this, new WriteAdmissionControl(this, new KeyEvictor(this, accessorRandom, evictedKeys)));
     }
 
     /**

@@ -86,8 +86,9 @@ public final class ExpirySweeper implements AutoCloseable {
             access.endBatch();
             if (!hasMore) {
                 long untilNext = TimeUnit.MILLISECONDS.toNanos(Math.max(1, nextDeadline - access.now()));
-                long untilReclaimMillis =
-                        lastReclaimMillis + RECLAIM_INTERVAL_MILLIS - node.time().steadyMillis();
+                long untilReclaimMillis = lastReclaimMillis
+                        + RECLAIM_INTERVAL_MILLIS
+                        - node.time().steadyMillis();
                 sleep(untilNext, TimeUnit.MILLISECONDS.toNanos(untilReclaimMillis));
             }
         }

@@ -124,7 +124,10 @@ public final class ExtensionMemoryBudget {
     }
 
     public long usedBytes(DataNode node) {
-        return read(node, currentUsage -> currentUsage.totals.data() + currentUsage.totals.jobs() + currentUsage.totals.of(Kind.BACKLOG));
+        return read(
+                node,
+                currentUsage ->
+                        currentUsage.totals.data() + currentUsage.totals.jobs() + currentUsage.totals.of(Kind.BACKLOG));
     }
 
     /** Returns the bytes by which a room or queue may still grow; not positive if it is full. */
@@ -158,7 +161,8 @@ public final class ExtensionMemoryBudget {
                         BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
             case JOB_LEDGER -> jobShare() / 2 - entry.bytes;
             case PATTERNS -> Math.min(ceiling(entry) / 2, dataShare() / 4 * 3 - totals.of(Kind.PATTERNS)) - entry.bytes;
-            case EVICTABLE, PINNED -> Math.min(dataShare() - totals.data(), ceiling(entry) - entry.projectTotals.data());
+            case EVICTABLE, PINNED ->
+                Math.min(dataShare() - totals.data(), ceiling(entry) - entry.projectTotals.data());
         };
     }
 

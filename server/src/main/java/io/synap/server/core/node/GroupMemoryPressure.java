@@ -1,12 +1,7 @@
 package io.synap.server.core.node;
 
-import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.engine.stream.ShardStreamStore;
-import io.synap.protocol.memory.NativeRange;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 
 /**
  * Decides when shared consumer groups are {@linkplain ShardStreamStore#throttle throttled}. Thread-safe.

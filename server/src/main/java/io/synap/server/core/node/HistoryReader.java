@@ -91,7 +91,13 @@ public final class HistoryReader {
      * must keep the events already read, and continue with the next slice after a miss.
      */
     public long readSlice(
-            StreamRoom room, boolean backwards, long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
+            StreamRoom room,
+            boolean backwards,
+            long from,
+            long to,
+            int countMax,
+            long bytesMax,
+            OperationResultSink sink) {
         if (room.sealedLength() == 0) {
             return read(room, backwards, from, to, countMax, bytesMax, sink);
         }
@@ -109,7 +115,8 @@ public final class HistoryReader {
      * Reads up to {@code countMax} events between two offsets. After a miss, the caller must discard the events already
      * read.
      */
-    public void readAll(StreamRoom room, boolean backwards, long from, long to, int countMax, OperationResultSink sink) {
+    public void readAll(
+            StreamRoom room, boolean backwards, long from, long to, int countMax, OperationResultSink sink) {
         if (room.sealedLength() == 0) {
             var _ = read(room, backwards, from, to, countMax, Long.MAX_VALUE, sink);
             return;
@@ -127,8 +134,16 @@ public final class HistoryReader {
     }
 
     private static long read(
-            StreamRoom room, boolean backwards, long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
-        return backwards ? room.readBack(from, to, countMax, bytesMax, sink) : room.read(from, to, countMax, bytesMax, sink);
+            StreamRoom room,
+            boolean backwards,
+            long from,
+            long to,
+            int countMax,
+            long bytesMax,
+            OperationResultSink sink) {
+        return backwards
+                ? room.readBack(from, to, countMax, bytesMax, sink)
+                : room.read(from, to, countMax, bytesMax, sink);
     }
 
     /** As {@link StreamRoom#withFields}. */

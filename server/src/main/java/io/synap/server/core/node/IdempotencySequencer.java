@@ -21,6 +21,7 @@ public final class IdempotencySequencer {
     private int operationCount;
     /** Whether a later request of the session was executed first, see {@link #checkOrder}. */
     private boolean overtaken;
+
     private boolean forgetsNoOps;
     private boolean retry;
 
@@ -151,7 +152,8 @@ public final class IdempotencySequencer {
     void stamp(long operation, long target) {
         ensureInOrder();
         ensureOperationCapacity(1);
-        IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, operationCount++);
+        IdempotencyHeader.copy(
+                operation, target, session.high(), session.low(), number, answeredBelow, operationCount++);
     }
 
     /** As {@link #stamp}, for the one operation that stands for the whole request. */

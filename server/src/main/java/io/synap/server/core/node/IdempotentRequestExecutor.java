@@ -86,9 +86,7 @@ public final class IdempotentRequestExecutor {
                 if (own.wasPaused) {
                     session.markDecided();
                     own.completion = later -> completeSuspended(index, session, command, later);
-                } else if (!own.hasWritten()
-                        && access.lateAttempts().remembersNoOps(session)
-                        && isFinal.test(reply)) {
+                } else if (!own.hasWritten() && access.lateAttempts().remembersNoOps(session) && isFinal.test(reply)) {
                     access.ensureServing();
                     remembersNoOp = true;
                 }

@@ -131,7 +131,8 @@ final class IdempotentWriteStamper {
         }
         long probe = access.lateAttempts().probe(currentRequest);
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
-            if (lockedStatus(node.shard(Long.numberOfTrailingZeros(remaining)), probe) == RequestStatus.TOO_MANY_SESSIONS) {
+            if (lockedStatus(node.shard(Long.numberOfTrailingZeros(remaining)), probe)
+                    == RequestStatus.TOO_MANY_SESSIONS) {
                 throw refusal(RequestStatus.TOO_MANY_SESSIONS, probe);
             }
         }
@@ -244,7 +245,8 @@ final class IdempotentWriteStamper {
                         request + "is no longer remembered, and may have been executed: it is below 'answered_below', "
                                 + IdempotencyLimits.WINDOW
                                 + " or more below the highest, or newer results took its place");
-            case TOO_MANY_SESSIONS -> LimitHitCounter.SESSIONS.recordRefusal(new SynapException(ErrorCode.TOO_MANY_SESSIONS));
+            case TOO_MANY_SESSIONS ->
+                LimitHitCounter.SESSIONS.recordRefusal(new SynapException(ErrorCode.TOO_MANY_SESSIONS));
             case NEW, DONE -> throw new IllegalArgumentException("this status is not a refusal");
         };
     }
@@ -252,7 +254,8 @@ final class IdempotentWriteStamper {
     /** Asserts that no session is active, for commands that cannot be deduplicated. */
     void ensureNoSession() {
         if (currentRequest != null) {
-            throw new IllegalStateException("a command that reads before it writes must not run in an idempotency session");
+            throw new IllegalStateException(
+                    "a command that reads before it writes must not run in an idempotency session");
         }
     }
 }

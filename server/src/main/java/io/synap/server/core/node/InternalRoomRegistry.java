@@ -64,7 +64,9 @@ public final class InternalRoomRegistry {
             Shard shard = engine.shard(index);
             shard.lock();
             try {
-                shard.streams().roomIndex().mark(name -> isInternal(name) || TopicPartitioner.partitionOfRoom(name) >= 0);
+                shard.streams()
+                        .roomIndex()
+                        .mark(name -> isInternal(name) || TopicPartitioner.partitionOfRoom(name) >= 0);
             } finally {
                 shard.unlock();
             }
@@ -92,7 +94,9 @@ public final class InternalRoomRegistry {
 
     /** Whether the server keeps its own data in a room with this name. */
     public boolean isInternal(byte[] name) {
-        return (name.length > 0 && isReserved(name)) || Bytes.startsWith(name, INTERNAL_PREFIX) || Bytes.startsWith(name, AUDIT_PREFIX);
+        return (name.length > 0 && isReserved(name))
+                || Bytes.startsWith(name, INTERNAL_PREFIX)
+                || Bytes.startsWith(name, AUDIT_PREFIX);
     }
 
     /** Whether a room of database 0 is a partition of a topic that this shard group knows. */

@@ -79,10 +79,17 @@ final class KeyEvictor {
     }
 
     private boolean evict(
-            long neededBytes, long freeBytes, EvictionPolicy policy, long sparedKey, int sparedLength, ShardAccessor access) {
+            long neededBytes,
+            long freeBytes,
+            EvictionPolicy policy,
+            long sparedKey,
+            int sparedLength,
+            ShardAccessor access) {
         long freed = 0;
         int misses = 0;
-        for (int attempts = 0; freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX); attempts++) {
+        for (int attempts = 0;
+                freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX);
+                attempts++) {
             access.ensureLogSpace();
             long randomBits = random.nextLong();
             int index = nextShardWithKeys((int) (randomBits >>> 58), policy);
@@ -184,7 +191,8 @@ final class KeyEvictor {
     private long encodeDelete(long entry) {
         int keyLength = KeyValueEntry.keyLength(entry);
         long target = scratch.ensure(EncodedOperation.PREFIX_BYTES_MAX + (long) keyLength, 0);
-        long keyAddress = EncodedOperation.putPrefix(target, OperationType.DELETE, OperationFlags.EVICTED, keyLength, 0, 0, 0);
+        long keyAddress =
+                EncodedOperation.putPrefix(target, OperationType.DELETE, OperationFlags.EVICTED, keyLength, 0, 0, 0);
         RawMemory.copy(KeyValueEntry.key(entry), keyAddress, keyLength);
         return target;
     }

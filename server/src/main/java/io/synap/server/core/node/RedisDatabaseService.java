@@ -87,7 +87,8 @@ public final class RedisDatabaseService {
             for (int database = first; database <= last; database++) {
                 for (Shard shard : shardsOf(shards)) {
                     rooms.addAll(keyRooms(shard, database));
-                    for (StreamRoom room : shard.streams().roomIndex().of(database).all()) {
+                    for (StreamRoom room :
+                            shard.streams().roomIndex().of(database).all()) {
                         if (room.isExpired(access.now())) {
                             expired.add(room);
                         }
@@ -122,8 +123,9 @@ public final class RedisDatabaseService {
         }
         long shards = access.batches().lockServed();
         try {
-            boolean hasRooms =
-                    node.internalRooms().userRoomCount(first) + node.internalRooms().userRoomCount(second) > 0;
+            boolean hasRooms = node.internalRooms().userRoomCount(first)
+                            + node.internalRooms().userRoomCount(second)
+                    > 0;
             for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
                 if (hasRooms && !permissions.allowsAllRooms(needed)) {
                     throw EffectivePermissions.missingGrant(PermissionDomain.STREAM, needed, "");

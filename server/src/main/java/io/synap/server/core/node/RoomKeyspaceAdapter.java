@@ -246,7 +246,8 @@ public final class RoomKeyspaceAdapter {
         boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
         long deadline = EncodedOperation.deadline(operation);
         if (expires
-                ? !KeyOperationExecutor.expireConditionHolds(EncodedOperation.flags(operation), room.expiresAt(), deadline)
+                ? !KeyOperationExecutor.expireConditionHolds(
+                        EncodedOperation.flags(operation), room.expiresAt(), deadline)
                 : room.expiresAt() == 0) {
             return outcome;
         }
@@ -262,7 +263,8 @@ public final class RoomKeyspaceAdapter {
     /** Starts an operation with the key of another one. */
     private OperationWriter begin(byte type, long original, long deadline) {
         int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
-        return writer.begin(type, flags, EncodedOperation.key(original), EncodedOperation.keyLength(original), deadline, 0);
+        return writer.begin(
+                type, flags, EncodedOperation.key(original), EncodedOperation.keyLength(original), deadline, 0);
     }
 
     private OperationOutcome writeInSameDatabase(long original, int index, long operation) {
@@ -342,7 +344,8 @@ public final class RoomKeyspaceAdapter {
         long shards = exclusiveGroupShards(roomShards);
         access.transaction.locks.acquireMore(notYetLocked(shards));
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
-            groups.addAll(node.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsOf(Source.ROOM, rooms));
+            groups.addAll(
+                    node.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsOf(Source.ROOM, rooms));
         }
         return groups;
     }

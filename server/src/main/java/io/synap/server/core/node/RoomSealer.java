@@ -90,7 +90,11 @@ public final class RoomSealer {
     /** Seals one file of a room whose shard the caller has locked. Returns the sealed bytes, or 0. */
     long seal(Shard shard, StreamRoom room, long keepBytes, ShardAccessor access) {
         long before = room.sealedBytes();
-        if (!execute(shard, room, shard.streams().history().nextSeal(room, keepBytes, HistoryFileId.random(idGenerator)), access)) {
+        if (!execute(
+                shard,
+                room,
+                shard.streams().history().nextSeal(room, keepBytes, HistoryFileId.random(idGenerator)),
+                access)) {
             return 0;
         }
         long sealed = room.sealedBytes() - before;
@@ -109,7 +113,8 @@ public final class RoomSealer {
         ToLongFunction<Shard> resealFirst = shard -> {
             ShardHistory rooms = shard.streams().history();
             for (StreamRoom room : rooms.resealable()) {
-                StreamOperation next = rooms.nextReseal(room, removedBefore, isIntact, HistoryFileId.random(idGenerator));
+                StreamOperation next =
+                        rooms.nextReseal(room, removedBefore, isIntact, HistoryFileId.random(idGenerator));
                 if (execute(shard, room, next, access)) {
                     reseals.increment();
                     return 1;

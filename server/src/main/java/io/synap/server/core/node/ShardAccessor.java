@@ -406,7 +406,9 @@ public final class ShardAccessor {
             return new SynapException(
                     ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
         }
-        return (usedShards & ~(1L << shard) & node.groups().servedShards()) == 0 ? null : new SynapException(ErrorCode.CROSS_SLOT);
+        return (usedShards & ~(1L << shard) & node.groups().servedShards()) == 0
+                ? null
+                : new SynapException(ErrorCode.CROSS_SLOT);
     }
 
     /** Like {@link #open}, by shard index. Returns an empty placeholder if this node does not serve the shard. */

@@ -134,7 +134,8 @@ public final class ShardBatchWriter {
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
-                var _ = access.applyInTransaction(node.shardOf(operation), operation, OperationResultSink.NONE, isMemoryStable);
+                var _ = access.applyInTransaction(
+                        node.shardOf(operation), operation, OperationResultSink.NONE, isMemoryStable);
             }
         } catch (Throwable e) {
             throw node.fault(e);

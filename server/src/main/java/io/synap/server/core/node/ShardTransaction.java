@@ -182,7 +182,11 @@ public final class ShardTransaction {
     void add(Shard shard, long operation, boolean isMemoryStable) {
         int length = EncodedOperation.length(operation);
         boolean isBorrowed = operation >= borrowedStart && operation < borrowedEnd;
-        record.add(shard.index(), shard.sequence(), isMemoryStable || isBorrowed ? operation : copy(operation, length), length);
+        record.add(
+                shard.index(),
+                shard.sequence(),
+                isMemoryStable || isBorrowed ? operation : copy(operation, length),
+                length);
         writtenShards |= 1L << shard.index();
     }
 

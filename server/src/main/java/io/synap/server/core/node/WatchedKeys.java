@@ -117,7 +117,8 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
             long key = access.scratch(name.length);
             RawMemory.copy(name, 0, key, name.length);
             State before = entry.getValue();
-            dirty = !before.equals(state(access.shard(before.shard), key, name.length, before.canReadRoom, access.now()));
+            dirty = !before.equals(
+                    state(access.shard(before.shard), key, name.length, before.canReadRoom, access.now()));
         }
         access.select(selected);
         return dirty;

@@ -305,7 +305,12 @@ final class WriteAdmissionControl {
      * @param overdraft by how much the operation may exceed the limits if nothing can be evicted
      */
     private void freeMemory(
-            long neededBytes, long overdraft, boolean isKeyWrite, long sparedKey, int sparedLength, ShardAccessor access) {
+            long neededBytes,
+            long overdraft,
+            boolean isKeyWrite,
+            long sparedKey,
+            int sparedLength,
+            ShardAccessor access) {
         refreshUnlessDiskFull();
         if (node.history().canFreeMemory()) {
             sealFor(neededBytes, overdraft, isKeyWrite, access);
@@ -320,7 +325,8 @@ final class WriteAdmissionControl {
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
         if (neededBytes > freeBytes
-                && (access.isInTransaction() || !evictor.freeMemory(neededBytes, freeBytes, sparedKey, sparedLength, access))
+                && (access.isInTransaction()
+                        || !evictor.freeMemory(neededBytes, freeBytes, sparedKey, sparedLength, access))
                 && neededBytes > 0
                 && neededBytes - overdraft > freeBytes) {
             if (!access.isInTransaction()) {
@@ -362,10 +368,12 @@ final class WriteAdmissionControl {
         if (fits(neededBytes, isKeyWrite)) {
             return false;
         }
-        if ((!isKeyWrite && neededBytes > messagingFreeBytes) || neededBytes - freeBytes > node.engine().evictableBytes(budget.effectivePolicy())) {
+        if ((!isKeyWrite && neededBytes > messagingFreeBytes)
+                || neededBytes - freeBytes > node.engine().evictableBytes(budget.effectivePolicy())) {
             if (!(transaction.isPastFirstWrite() || transaction.isAdmitted || canSealFor(neededBytes))
                     || (neededBytes > 0
-                            && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) + neededBytes > OVERCOMMIT_BYTES_MAX)) {
+                            && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) + neededBytes
+                                    > OVERCOMMIT_BYTES_MAX)) {
                 return false;
             }
         } else if (transaction.overcommit > OVERCOMMIT_BYTES_MAX + node.transactionLimit.bytesMax()) {
@@ -393,7 +401,8 @@ final class WriteAdmissionControl {
         overcommittedBytes = 0;
         refresh();
         try {
-            if (freeBytes != DISK_FULL_MARKER && node.history().freeMemory(-Math.min(freeBytes, messagingFreeBytes), false, access)) {
+            if (freeBytes != DISK_FULL_MARKER
+                    && node.history().freeMemory(-Math.min(freeBytes, messagingFreeBytes), false, access)) {
                 refresh();
             }
             if (freeBytes < 0 && freeBytes != DISK_FULL_MARKER) {

@@ -35,7 +35,8 @@ public final class KeyspaceNotificationPublisher {
     private static final int BATCH_SIZE = 256;
 
     /** The encoded names by database and event type; created lazily. */
-    private final @Nullable EventNames[][] encodedNames = new EventNames[EncodedOperation.DATABASES][KeyspaceEventType.values().length];
+    private final @Nullable EventNames[][] encodedNames =
+            new EventNames[EncodedOperation.DATABASES][KeyspaceEventType.values().length];
 
     /** An event's name, its keyevent channel, and the prefix of the keyspace channels. */
     private static final class EventNames {

@@ -112,7 +112,8 @@ public final class CustomMetrics {
             HistogramSnapshot before = entry.series.get(labels);
             if (before == null) {
                 if (seriesCount >= seriesMax) {
-                    throw limitError("the custom metrics have " + seriesMax + " series (performance.custom_series_max)");
+                    throw limitError(
+                            "the custom metrics have " + seriesMax + " series (performance.custom_series_max)");
                 }
                 seriesCount++;
             }
@@ -146,7 +147,8 @@ public final class CustomMetrics {
             return new Entry(change.type(), change.buckets());
         }
         double unit = Math.max(1, unitMillisOf(change.name()));
-        return new Entry(HISTOGRAM, DEFAULT_BUCKETS.stream().map(bound -> bound / unit).toList());
+        return new Entry(
+                HISTOGRAM, DEFAULT_BUCKETS.stream().map(bound -> bound / unit).toList());
     }
 
     private static String withoutTotal(String name) {
@@ -182,7 +184,8 @@ public final class CustomMetrics {
             throw invalid("a " + change.type() + " takes one value and no buckets");
         }
         double min = change.type().equals(GAUGE) ? -VALUE_MAX : 0;
-        if (change.values().isEmpty() || !change.values().stream().allMatch(value -> value >= min && value <= VALUE_MAX)) {
+        if (change.values().isEmpty()
+                || !change.values().stream().allMatch(value -> value >= min && value <= VALUE_MAX)) {
             throw invalid("a " + change.type() + " takes values from " + (min < 0 ? "-1e18" : "0") + " to 1e18");
         }
         if (!buckets.stream().allMatch(value -> value >= 0 && value <= VALUE_MAX)
@@ -220,7 +223,8 @@ public final class CustomMetrics {
     /** Returns all metrics, sorted by name. */
     public synchronized List<Metric> all() {
         List<Metric> all = new ArrayList<>();
-        metrics.forEach((name, entry) -> all.add(new Metric(name, entry.type, entry.help, new HashMap<>(entry.series))));
+        metrics.forEach(
+                (name, entry) -> all.add(new Metric(name, entry.type, entry.help, new HashMap<>(entry.series))));
         return all;
     }
 

@@ -63,7 +63,12 @@ final class PerformanceAssessment {
         PerformanceProbe.Reading latest = window.to().server();
         boolean isWarm = !window.includesStart();
         assessPercent("cpu", window.cpuPercent(), config.cpuPercent(), isWarm, "the process uses %s of the processors");
-        assessPercent("event_loop", window.loopPercent(), config.cpuPercent(), isWarm, "an event loop is busy %s of the time");
+        assessPercent(
+                "event_loop",
+                window.loopPercent(),
+                config.cpuPercent(),
+                isWarm,
+                "an event loop is busy %s of the time");
         space("memory", latest.memory(), config.memoryPercent(), "the process uses %s of the memory");
         space("data", latest.data(), latest.evicts() ? null : config.memoryPercent(), "the data uses %s of its limit");
         space("disk", latest.disk(), config.diskPercent(), "the disk is %s full");
@@ -82,7 +87,8 @@ final class PerformanceAssessment {
         return findings.isEmpty() ? OK : findings.getFirst().level();
     }
 
-    private void assessPercent(String name, double percent, int threshold, boolean hasEnoughSamples, String summaryTemplate) {
+    private void assessPercent(
+            String name, double percent, int threshold, boolean hasEnoughSamples, String summaryTemplate) {
         String level = hasEnoughSamples ? checkThreshold(name, percent, threshold, summaryTemplate) : OK;
         resources.add(new Resource(name, hundredths(percent), threshold, level, null, null));
     }
@@ -147,7 +153,8 @@ final class PerformanceAssessment {
         evaluated.add(new Metric(REGRESSION, labels, change, config.warningPercent(), summary));
         for (int step = thresholds.size(); step > 0; step--) {
             if (change > thresholds.get(step - 1)) {
-                findings.add(new Finding(REGRESSION, name, LEVELS.get(step), change, thresholds.get(step - 1), summary));
+                findings.add(
+                        new Finding(REGRESSION, name, LEVELS.get(step), change, thresholds.get(step - 1), summary));
                 return LEVELS.get(step);
             }
         }

@@ -286,7 +286,8 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     public CompletionStage<Map<String, Object>> listBaselines() {
-        return computeAsync(() -> Map.of("baselines", baselines.all(custom.all()).values()));
+        return computeAsync(
+                () -> Map.of("baselines", baselines.all(custom.all()).values()));
     }
 
     /** @throws SynapException INVALID_ARGUMENT */
@@ -296,7 +297,8 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             throw invalid("mean_ms must be from 0.000001 to 86400000");
         }
         Baseline baseline = new Baseline(operation, meanMillis, "set");
-        return submit(() -> baselines.change(stored -> stored.put(operation, baseline)).thenApply(_ -> toMap(baseline)));
+        return submit(() ->
+                baselines.change(stored -> stored.put(operation, baseline)).thenApply(_ -> toMap(baseline)));
     }
 
     /**

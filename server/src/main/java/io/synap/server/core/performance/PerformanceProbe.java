@@ -41,8 +41,8 @@ public interface PerformanceProbe {
             Usage data,
             boolean evicts,
             Usage disk) {
-        static final Reading START =
-                new Reading(0, 0, 0, Map.of(), new CpuTime(0, 1, 0, List.of()), Usage.NONE, Usage.NONE, false, Usage.NONE);
+        static final Reading START = new Reading(
+                0, 0, 0, Map.of(), new CpuTime(0, 1, 0, List.of()), Usage.NONE, Usage.NONE, false, Usage.NONE);
     }
 
     /** Takes a reading. It reads files, so it must not be called on an event loop. */

@@ -72,7 +72,8 @@ record PerformanceSampleWindow(Sample from, Sample to) {
     }
 
     private double percent(long busyNanos) {
-        long elapsed = to.server().cpuTime().uptimeNanos() - from.server().cpuTime().uptimeNanos();
+        long elapsed =
+                to.server().cpuTime().uptimeNanos() - from.server().cpuTime().uptimeNanos();
         return elapsed <= 0 ? 0 : Math.clamp(100.0 * busyNanos / elapsed, 0, 100);
     }
 
@@ -88,8 +89,8 @@ record PerformanceSampleWindow(Sample from, Sample to) {
             if (metric.unitMillis() > 0) {
                 deltas(metric).values().stream()
                         .reduce(HistogramSnapshot::plus)
-                        .ifPresent(sum ->
-                                byName.put(CustomMetrics.PREFIX + metric.name(), new Durations(sum, metric.unitMillis())));
+                        .ifPresent(sum -> byName.put(
+                                CustomMetrics.PREFIX + metric.name(), new Durations(sum, metric.unitMillis())));
             }
         }
         byName.values().removeIf(durations -> durations.values().count() == 0);

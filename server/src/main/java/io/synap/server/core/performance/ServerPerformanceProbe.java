@@ -33,7 +33,10 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
 
     /** @param dataFolder empty without persistence */
     public ServerPerformanceProbe(
-            MetricSourceRegistry metricSources, DataNode node, Iterable<EventExecutor> loops, Optional<Path> dataFolder) {
+            MetricSourceRegistry metricSources,
+            DataNode node,
+            Iterable<EventExecutor> loops,
+            Optional<Path> dataFolder) {
         this.metricSources = metricSources;
         this.node = node;
         this.dataFolder = dataFolder;
@@ -58,8 +61,16 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
         boolean showsMessages = messages.maxBytes() > 0 && (evictsKeys || messages.percent() > allData.percent());
         return new Reading(
                 System.nanoTime() - startNanos,
-                metricSources.requestSources().mapToLong(RequestMetricSource::requests).sum(),
-                metricSources.requestSources().mapToLong(RequestMetricSource::faults).sum() + refusedWrites() - refusedWritesAtStart,
+                metricSources
+                        .requestSources()
+                        .mapToLong(RequestMetricSource::requests)
+                        .sum(),
+                metricSources
+                                .requestSources()
+                                .mapToLong(RequestMetricSource::faults)
+                                .sum()
+                        + refusedWrites()
+                        - refusedWritesAtStart,
                 durations(),
                 new CpuTime(
                         TimeUnit.MILLISECONDS.toNanos(

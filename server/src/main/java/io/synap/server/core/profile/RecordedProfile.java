@@ -58,7 +58,8 @@ final class RecordedProfile {
     }
 
     private void add(RecordedEvent sample) {
-        RecordedThread thread = sample.getThread(sampleType == JfrSampleType.EXECUTION ? "sampledThread" : "eventThread");
+        RecordedThread thread =
+                sample.getThread(sampleType == JfrSampleType.EXECUTION ? "sampledThread" : "eventThread");
         // Skip a thread's first allocation sample, whose weight includes all its allocations before the recording.
         if (sampleType == JfrSampleType.ALLOCATION && sampledThreads.add(thread == null ? 0 : thread.getOSThreadId())) {
             return;

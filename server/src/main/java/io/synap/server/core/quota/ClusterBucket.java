@@ -105,7 +105,8 @@ final class ClusterBucket {
     private Bucket guaranteedShare() {
         int nodes = ledger.otherNodes() + 1;
         if (guaranteedShare == null || nodes != shareNodes) {
-            guaranteedShare = bucket(Math.max(ledger.costMax(), ledger.rate().refill(HEADROOM_MILLIS) / nodes), 0, nodes);
+            guaranteedShare =
+                    bucket(Math.max(ledger.costMax(), ledger.rate().refill(HEADROOM_MILLIS) / nodes), 0, nodes);
             shareNodes = nodes;
         }
         return guaranteedShare;

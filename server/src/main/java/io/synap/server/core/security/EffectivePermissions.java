@@ -123,7 +123,8 @@ public final class EffectivePermissions {
         }
 
         boolean excludes(PermissionDomain domain, Permission permission, String pattern) {
-            return namespaces.guards(permission, pattern, WILDCARDS.split(pattern, 2)[0]) && !isBackend(domain, pattern);
+            return namespaces.guards(permission, pattern, WILDCARDS.split(pattern, 2)[0])
+                    && !isBackend(domain, pattern);
         }
     }
 
@@ -143,21 +144,24 @@ public final class EffectivePermissions {
         this.user = user;
         this.upperBound = upperBound;
         boolean all = true;
-        deniesDangerous =
-                grants.stream().anyMatch(PermissionGrant::deniesDangerous) || (upperBound != null && upperBound.deniesDangerous);
+        deniesDangerous = grants.stream().anyMatch(PermissionGrant::deniesDangerous)
+                || (upperBound != null && upperBound.deniesDangerous);
         boolean isAdmin = !deniesDangerous
                 && grants.stream()
                         .anyMatch(grant -> grant.permissions().contains(Permission.ADMIN)
                                 && appliesTo(grant, PermissionDomain.ADMIN, user));
         for (PermissionDomain domain : PermissionDomain.values()) {
-List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(grant, domain, user)).toList();
+            List<PermissionGrant> applicable = grants.stream()
+                    .filter(grant -> appliesTo(grant, domain, user))
+                    .toList();
             for (Permission permission : Permission.values()) {
                 int index = index(domain, permission);
                 List<Glob> globs = new ArrayList<>();
                 List<Glob> explicitGlobs = new ArrayList<>();
                 boolean denied = deniesDangerous && domain == PermissionDomain.ADMIN && permission == Permission.ADMIN;
                 for (PermissionGrant grant : applicable) {
-                    boolean holds = !denied && grant.permissions().stream().anyMatch(granted -> granted.includes(permission));
+                    boolean holds =
+                            !denied && grant.permissions().stream().anyMatch(granted -> granted.includes(permission));
                     if (holds) {
                         allowsAllNames[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
@@ -210,7 +214,8 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
     public EffectivePermissions guardedBy(NamespaceResolver namespaces, boolean mayBeBackend) {
         return namespaces.all().isEmpty()
                 ? this
-                : new EffectivePermissions(grants, user, upperBound, hiddenRoom, new Guard(namespaces, this, mayBeBackend));
+                : new EffectivePermissions(
+                        grants, user, upperBound, hiddenRoom, new Guard(namespaces, this, mayBeBackend));
     }
 
     /** The granted permissions. Only for code that applies namespace rules itself. */
@@ -276,7 +281,8 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
 
     /** Whether the permission may hold for at least one name. False means that it holds for none. */
     public boolean allowsAny(PermissionDomain domain, Permission permission) {
-        return patterns[index(domain, permission)].length > 0 && (upperBound == null || upperBound.allowsAny(domain, permission));
+        return patterns[index(domain, permission)].length > 0
+                && (upperBound == null || upperBound.allowsAny(domain, permission));
     }
 
     /** Whether the permission holds for a name in native memory. */
@@ -287,7 +293,8 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
         }
         if (hasInternalNames(domain)
                 && ((domain == PermissionDomain.STREAM && isHidden(name, length))
-                        || (needsExplicitGrant(domain, permission, name, length) && !allowsExplicitly(index, name, length)))) {
+                        || (needsExplicitGrant(domain, permission, name, length)
+                                && !allowsExplicitly(index, name, length)))) {
             return false;
         }
         Guard activeGuard = guards[index];

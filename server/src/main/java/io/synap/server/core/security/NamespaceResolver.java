@@ -23,7 +23,9 @@ public final class NamespaceResolver {
         all = namespaces.stream()
                 .sorted(Comparator.comparingInt(namespace -> -namespace.prefix().length()))
                 .toList();
-        prefixes = all.stream().map(namespace -> namespace.prefix().getBytes(ISO_8859_1)).toArray(byte[][]::new);
+        prefixes = all.stream()
+                .map(namespace -> namespace.prefix().getBytes(ISO_8859_1))
+                .toArray(byte[][]::new);
     }
 
     public List<Namespace> all() {
@@ -53,10 +55,14 @@ public final class NamespaceResolver {
      */
     boolean guards(Permission permission, String pattern, String literalPrefix) {
         // The pattern a.# of channels also matches a.
-        String parent = pattern.equals(literalPrefix + "#") && literalPrefix.endsWith(".") ? literalPrefix.replaceFirst("\\.$", "") : literalPrefix;
+        String parent = pattern.equals(literalPrefix + "#") && literalPrefix.endsWith(".")
+                ? literalPrefix.replaceFirst("\\.$", "")
+                : literalPrefix;
         for (Namespace namespace : all) {
-            boolean isWithinPattern = !pattern.equals(literalPrefix) && namespace.prefix().startsWith(literalPrefix);
-            if (namespace.guards(permission) && (isWithinPattern || namespace.equals(of(literalPrefix)) || namespace.equals(of(parent)))) {
+            boolean isWithinPattern =
+                    !pattern.equals(literalPrefix) && namespace.prefix().startsWith(literalPrefix);
+            if (namespace.guards(permission)
+                    && (isWithinPattern || namespace.equals(of(literalPrefix)) || namespace.equals(of(parent)))) {
                 return true;
             }
         }

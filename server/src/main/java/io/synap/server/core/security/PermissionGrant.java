@@ -77,8 +77,8 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
         return List.of(Stream.of(Permission.values())
                 .filter(permission -> permission.text().equals(action.toLowerCase(Locale.ROOT)))
                 .findFirst()
-                .orElseThrow(() ->
-                        invalid("unknown action '" + action + "'; known are " + joinNames(Permission.values()) + ", *")));
+                .orElseThrow(() -> invalid(
+                        "unknown action '" + action + "'; known are " + joinNames(Permission.values()) + ", *")));
     }
 
     /** The domains that a resource belongs to: one, or all of them. */

@@ -29,7 +29,9 @@ final class SentryEventPayloads {
         if (thrown != null) {
             ArrayNode values = event.putObject(EXCEPTION).putArray("values");
             // Sentry wants the oldest cause and the oldest frame first.
-            for (IThrowableProxy cause = thrown; cause != null && values.size() < CAUSES_MAX; cause = cause.getCause()) {
+            for (IThrowableProxy cause = thrown;
+                    cause != null && values.size() < CAUSES_MAX;
+                    cause = cause.getCause()) {
                 exception(cause, values.insertObject(0));
             }
         }

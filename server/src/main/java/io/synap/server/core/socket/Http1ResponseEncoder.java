@@ -84,7 +84,8 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
             }
         }
         defaults = List.of();
-        for (Iterator<Map.Entry<CharSequence, CharSequence>> iterator = headers.iteratorCharSequence(); iterator.hasNext(); ) {
+        for (Iterator<Map.Entry<CharSequence, CharSequence>> iterator = headers.iteratorCharSequence();
+                iterator.hasNext(); ) {
             Map.Entry<CharSequence, CharSequence> header = iterator.next();
             size = appendHeader(header.getKey(), header.getValue(), size);
         }

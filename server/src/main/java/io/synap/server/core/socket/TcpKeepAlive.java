@@ -33,6 +33,8 @@ public final class TcpKeepAlive {
                 .setTcpKeepAliveIntervalSeconds(PROBE_SECONDS)
                 .setTcpKeepAliveCount(PROBES)
                 .setTcpUserTimeout(
-                        stallMillis == 0 ? 0 : (int) Math.min(stallMillis + USER_TIMEOUT_MARGIN_MILLIS, Integer.MAX_VALUE));
+                        stallMillis == 0
+                                ? 0
+                                : (int) Math.min(stallMillis + USER_TIMEOUT_MARGIN_MILLIS, Integer.MAX_VALUE));
     }
 }

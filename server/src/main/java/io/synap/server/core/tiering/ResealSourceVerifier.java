@@ -43,7 +43,8 @@ final class ResealSourceVerifier {
 
     /** Whether a file is being verified, or is intact and waits for its reseal. */
     boolean isPending() {
-        return isReading || (fileId != null && store.isStored(fileId) && System.nanoTime() - verifiedNanos < VALID_NANOS);
+        return isReading
+                || (fileId != null && store.isStored(fileId) && System.nanoTime() - verifiedNanos < VALID_NANOS);
     }
 
     private void start(HistoryFileId candidate) {

@@ -113,7 +113,9 @@ public final class SealingThread implements AutoCloseable {
         boolean isResealDue = access.now() >= resealAt;
         boolean madeProgress = false;
         try {
-            for (int step = 0; step < HashSlots.SHARDS && !closed; step++, nextShard = (nextShard + 1) % HashSlots.SHARDS) {
+            for (int step = 0;
+                    step < HashSlots.SHARDS && !closed;
+                    step++, nextShard = (nextShard + 1) % HashSlots.SHARDS) {
                 ShardHistory history = historyOf(nextShard);
                 if (history.isSealDue() || (isResealDue && history.hasResealable())) {
                     node.engine().shard(nextShard).locking().yieldToParked();

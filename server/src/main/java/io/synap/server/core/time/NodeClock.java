@@ -121,7 +121,8 @@ public final class NodeClock {
         boolean sameBoot = reading.uptimeMillis() >= 0
                 && !persisted.boot().isEmpty()
                 && persisted.boot().equals(clocks.bootId());
-        long now = sameBoot ? persisted.bootedMillis() + reading.uptimeMillis() : wallMillis - persisted.wallAheadMillis();
+        long now =
+                sameBoot ? persisted.bootedMillis() + reading.uptimeMillis() : wallMillis - persisted.wallAheadMillis();
         startMillis = Math.max(now, lastMillis);
         estimated = isMember && !sameBoot;
         // Align the millisecond boundaries of engine time with those of the wall clock.
@@ -263,7 +264,8 @@ public final class NodeClock {
     /** Moves the cluster clock one bounded step towards the leader's wall clock. */
     private synchronized void slew() {
         long nanos = clocks.nanos().getAsLong();
-        long stepMillisMax = Math.min((nanos - lastSlewNanos) / 1_000_000, SLEW_INTERVAL_MILLIS_MAX) * SLEW_PERCENT / 100;
+        long stepMillisMax =
+                Math.min((nanos - lastSlewNanos) / 1_000_000, SLEW_INTERVAL_MILLIS_MAX) * SLEW_PERCENT / 100;
         if (stepMillisMax > 0) {
             lastSlewNanos = nanos;
             Long leader = leaderOffsetMillis;
@@ -271,7 +273,8 @@ public final class NodeClock {
             boolean wasSet = engineTimeAt(nanos) + clientOffsetMillis >= PLAUSIBLE_TIME_MILLIS_MIN;
             slewing = Math.abs(remainingMillis) > (slewing ? 0 : SKEW_MILLIS_MAX);
             if (slewing) {
-                clientOffsetMillis += wasSet ? Math.clamp(remainingMillis, -stepMillisMax, stepMillisMax) : remainingMillis;
+                clientOffsetMillis +=
+                        wasSet ? Math.clamp(remainingMillis, -stepMillisMax, stepMillisMax) : remainingMillis;
             }
         }
     }
@@ -279,7 +282,8 @@ public final class NodeClock {
     /** Checks whether the machine has slept and whether the wall clock was set. */
     private synchronized void detectClockJumps() {
         Reading reading = Reading.of(clocks);
-        long slept = reading.uptimeMillis() < 0 ? 0 : reading.uptimeMillis() + bootedMillis - engineTimeAt(reading.nanos());
+        long slept =
+                reading.uptimeMillis() < 0 ? 0 : reading.uptimeMillis() + bootedMillis - engineTimeAt(reading.nanos());
         if (slept > READ_JITTER_MILLIS_MAX) {
             startMillis += slept;
         }
@@ -315,7 +319,10 @@ public final class NodeClock {
         long clientOffset = offsetMillis.orElse(ahead - toleratedSkew(ahead));
         long transitMillis = Math.max(0, toleratedSkew(ahead - clientOffset));
         return new PersistedClock(
-                clocks.bootId(), stateMillis + transitMillis - reading.uptimeMillis(), ahead - transitMillis, clientOffset);
+                clocks.bootId(),
+                stateMillis + transitMillis - reading.uptimeMillis(),
+                ahead - transitMillis,
+                clientOffset);
     }
 
     /**

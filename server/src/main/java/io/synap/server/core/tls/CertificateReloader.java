@@ -46,7 +46,8 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
         PemFiles files = PemFiles.read(config);
         TlsKeyMaterial first = TlsKeyMaterial.of(config, files);
         if (first.expiresAt().isBefore(Instant.now())) {
-            LOG.error("the certificate {} has expired at {}; clients refuse it", config.certificate(), first.expiresAt());
+            LOG.error(
+                    "the certificate {} has expired at {}; clients refuse it", config.certificate(), first.expiresAt());
         }
         return new CertificateReloader(config, files, first);
     }

@@ -32,8 +32,7 @@ record PemFiles(Buffer certificate, Buffer key, Buffer authorities, Buffer peerA
         } catch (NoSuchFileException e) {
             throw new IOException(errorPrefix(setting, file) + "there is no such file", e);
         } catch (IOException e) {
-            throw new IOException(
-                    errorPrefix(setting, file) + "the file cannot be read: " + e.getMessage(), e);
+            throw new IOException(errorPrefix(setting, file) + "the file cannot be read: " + e.getMessage(), e);
         }
     }
 

@@ -43,7 +43,8 @@ final class TlsKeyMaterial {
      * @throws IOException with the name of the invalid file and the reason
      */
     static TlsKeyMaterial of(TlsConfig config, PemFiles files) throws IOException {
-        X509Certificate certificate = parseFirstCertificate("tls.certificate", config.certificate(), files.certificate());
+        X509Certificate certificate =
+                parseFirstCertificate("tls.certificate", config.certificate(), files.certificate());
         checkKey(config, certificate.getPublicKey(), files);
         ClientAuth clientAuth = switch (config.clientCertificates()) {
             case NONE -> ClientAuth.NONE;
@@ -83,14 +84,13 @@ final class TlsKeyMaterial {
         boolean matches;
         try {
             // The Vertx argument can be null, because it is only needed to read files.
-            X509KeyManager keyManager =
-                    (X509KeyManager) keyCertOptions(files).getKeyManagerFactory(null).getKeyManagers()[0];
+            X509KeyManager keyManager = (X509KeyManager)
+                    keyCertOptions(files).getKeyManagerFactory(null).getKeyManagers()[0];
             String[] aliases = keyManager.getServerAliases(publicKey.getAlgorithm(), null);
             matches = aliases != null && isKeyPair(keyManager.getPrivateKey(aliases[0]), publicKey);
         } catch (Exception e) { // also checked ones, which getKeyManagerFactory declares
             throw new IOException(
-                    errorPrefix + "the file contains no unencrypted private key in PEM format: " + e.getMessage(),
-                    e);
+                    errorPrefix + "the file contains no unencrypted private key in PEM format: " + e.getMessage(), e);
         }
         if (!matches) {
             throw new IOException(errorPrefix + "the key does not belong to the first certificate in "

@@ -88,7 +88,8 @@ public final class LeaderTracker {
     /** Whether a request with this token comes from a member. */
     public boolean isValidToken(@Nullable String candidate) {
         return candidate != null
-                && MessageDigest.isEqual(candidate.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
+                && MessageDigest.isEqual(
+                        candidate.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The leader; null if it is not known. */

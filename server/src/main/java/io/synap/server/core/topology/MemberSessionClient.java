@@ -228,8 +228,10 @@ public final class MemberSessionClient {
                 recentlyUsed = false;
                 lastUsedNanos = now;
             }
-            boolean fencesFormerLeaders = term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !failing;
-            return now - lastUsedNanos > (fencesFormerLeaders ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
+            boolean fencesFormerLeaders =
+                    term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !failing;
+            return now - lastUsedNanos
+                    > (fencesFormerLeaders ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
         }
 
         void sendIfDue() {
@@ -273,7 +275,8 @@ public final class MemberSessionClient {
             confirmedNanos = sentNanos;
             confirmedTerm = heartbeat.term();
             heartbeat.revoked().forEach(revoked::remove);
-            List<CompletableFuture<Ticket>> served = waiters.subList(0, isConfirmed() ? waiters.size() : coveredWaiters);
+            List<CompletableFuture<Ticket>> served =
+                    waiters.subList(0, isConfirmed() ? waiters.size() : coveredWaiters);
             served.forEach(waiter -> waiter.complete(issueTicket()));
             served.clear();
             sendIfDue();

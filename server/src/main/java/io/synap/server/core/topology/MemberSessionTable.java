@@ -165,7 +165,9 @@ public final class MemberSessionTable {
                 LOG.info(
                         "the session of {}{} with epoch {} and {} forwarded connections ends, because {}",
                         session.heartbeat.member(),
-                        session.heartbeat.group() == ShardGroupTopology.OWN ? "" : " in group " + session.heartbeat.group(),
+                        session.heartbeat.group() == ShardGroupTopology.OWN
+                                ? ""
+                                : " in group " + session.heartbeat.group(),
                         session.epoch,
                         session.connections.size(),
                         reason);

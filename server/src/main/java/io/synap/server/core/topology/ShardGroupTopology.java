@@ -230,7 +230,9 @@ public final class ShardGroupTopology {
             return ownGroup;
         }
         ShardPlacement reported = reportedPlacements.get(shard);
-        return reported != null && reported.moves() >= localPlacement.moves() ? reported.group() : localPlacement.group();
+        return reported != null && reported.moves() >= localPlacement.moves()
+                ? reported.group()
+                : localPlacement.group();
     }
 
     /** Returns the {@link #owner} of a shard, or 0 while this group owns the shard but does not serve it. */
@@ -351,12 +353,15 @@ public final class ShardGroupTopology {
                 return new ShardNotServedException(
                         shard,
                         ErrorCode.SHARD_MOVING,
-                        "group " + ownGroup + " was restored, and waits until the other groups have answered; retry later");
+                        "group " + ownGroup
+                                + " was restored, and waits until the other groups have answered; retry later");
             }
             int shardOwner = state == State.SERVED ? ownGroup : owner(shard);
             spansGroups |= owner != 0 && shardOwner != owner;
             owner = shardOwner;
-            remoteShard = state == State.SERVED || (remoteShard >= 0 && remoteShard == HashSlots.shardOfSlot(slot)) ? remoteShard : shard;
+            remoteShard = state == State.SERVED || (remoteShard >= 0 && remoteShard == HashSlots.shardOfSlot(slot))
+                    ? remoteShard
+                    : shard;
         }
         if (remoteShard < 0) {
             return null;

@@ -79,6 +79,8 @@ public final class RequestTracer {
      * the known part.
      */
     public static @Nullable String validTraceparent(@Nullable String traceparent) {
-        return traceparent == null || !Traceparent.of(traceparent).isValid() ? null : traceparent.substring(0, TRACEPARENT_LENGTH);
+        return traceparent == null || !Traceparent.of(traceparent).isValid()
+                ? null
+                : traceparent.substring(0, TRACEPARENT_LENGTH);
     }
 }

@@ -77,8 +77,9 @@ public final class BoundedJsonParser {
         }
         try {
             // The parser gets decoded text. Given bytes, it would guess the encoding and replace invalid characters.
-            JsonNode node =
-                    large ? MAPPER.readTree(decodingReader(body)) : MAPPER.readTree(StrictUtf8.decode(body, 0, body.length));
+            JsonNode node = large
+                    ? MAPPER.readTree(decodingReader(body))
+                    : MAPPER.readTree(StrictUtf8.decode(body, 0, body.length));
             if (node == null || node.isMissingNode()) {
                 throw malformed("the body is empty; JSON was expected");
             }

@@ -15,7 +15,8 @@ public final class JsonHeapEstimate {
     private static final int ELEMENTS_MAX = 100_000;
 
     /** Arguments that can be any JSON of any length. */
-    private static final Set<String> FREE_FORM_ARGUMENTS = Set.of("value", "payload", "data", "info", "metadata", "headers");
+    private static final Set<String> FREE_FORM_ARGUMENTS =
+            Set.of("value", "payload", "data", "info", "metadata", "headers");
 
     /**
      * The estimated heap bytes for each character outside of strings, assuming compact object headers and references.

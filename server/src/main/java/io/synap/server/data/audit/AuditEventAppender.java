@@ -43,7 +43,8 @@ final class AuditEventAppender {
                 roomWriter.configure(room, Mode.EITHER, settings);
                 roomConfigured = true;
             }
-            roomWriter.begin(room, event.type(), data(event, count, lostEvents))
+            roomWriter
+                    .begin(room, event.type(), data(event, count, lostEvents))
                     .field(StreamEventFieldFormat.USER_ID, event.user())
                     .append();
         });

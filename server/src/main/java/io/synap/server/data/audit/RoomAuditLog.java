@@ -62,6 +62,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private final AtomicLong lostEvents = new AtomicLong();
     /** The lost events that no audit entry has reported yet. */
     private final AtomicLong unreportedLosses = new AtomicLong();
+
     private final DataNode node;
     private final AuditEventAppender appender;
     private final long duplicateWindowNanos;
@@ -134,8 +135,8 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private void run() {
         try {
             while (true) {
-                AuditEvent event =
-                        queue.poll(duplicatesByEvent.isEmpty() ? Long.MAX_VALUE : duplicateWindowNanos, TimeUnit.NANOSECONDS);
+                AuditEvent event = queue.poll(
+                        duplicatesByEvent.isEmpty() ? Long.MAX_VALUE : duplicateWindowNanos, TimeUnit.NANOSECONDS);
                 boolean isStopping = STOP.equals(event);
                 if (event != null && !isStopping) {
                     process(event);

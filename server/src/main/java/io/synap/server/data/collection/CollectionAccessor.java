@@ -106,7 +106,8 @@ public final class CollectionAccessor {
     /** Executes {@code key member…}: removes the members, and replies with how many there were. */
     public void remove(RespCommandContext request, ValueType type, KeyspaceEventType event) {
         writer.remove(type, request.key(1), request.length(1));
-        request.reply().integer(write(request, event, addMembersAndEnd(request, 2)).number());
+        request.reply()
+                .integer(write(request, event, addMembersAndEnd(request, 2)).number());
     }
 
     /** Moves to the field or member in an argument; false if it is absent. */

@@ -51,9 +51,11 @@ public final class HashDescriptors {
             .redisOnly("HEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec HPEXPIRE = ALL.write("hash.pexpire", "Sets the TTL of fields in milliseconds.")
             .redisOnly("HPEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec HEXPIREAT = ALL.write("hash.expireat", "Sets the expiry of fields as a Unix time in seconds.")
+    static final CommandSpec HEXPIREAT = ALL.write(
+                    "hash.expireat", "Sets the expiry of fields as a Unix time in seconds.")
             .redisOnly("HEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec HPEXPIREAT = ALL.write("hash.pexpireat", "Sets the expiry of fields as a Unix time in milliseconds.")
+    static final CommandSpec HPEXPIREAT = ALL.write(
+                    "hash.pexpireat", "Sets the expiry of fields as a Unix time in milliseconds.")
             .redisOnly("HPEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec HPERSIST =
             ALL.write("hash.persist", "Removes the TTLs of hash fields.").redisOnly("HPERSIST", -5, KeySpec.ONE, FAST);

@@ -62,7 +62,8 @@ public final class RangeReplyWriter {
         private long remaining;
         private boolean hasMore;
 
-        RemainingItems(CollectionCursor retained, long rank, long count, boolean backwards, CollectionItemWriter itemWriter) {
+        RemainingItems(
+                CollectionCursor retained, long rank, long count, boolean backwards, CollectionItemWriter itemWriter) {
             this.items = retained;
             this.backwards = backwards;
             this.itemWriter = itemWriter;

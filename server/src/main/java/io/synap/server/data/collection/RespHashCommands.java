@@ -71,7 +71,8 @@ final class RespHashCommands {
             throw request.arityError();
         }
         CollectionOperationWriter writer = collections.writer().put(HASH, request.key(1), request.length(1), options);
-        return write(request, KeyspaceEventType.HSET, addPairsAndEnd(request, 2, writer)).number();
+        return write(request, KeyspaceEventType.HSET, addPairsAndEnd(request, 2, writer))
+                .number();
     }
 
     /** Adds the fields and values from an argument on, and ends the operation. */
@@ -157,7 +158,8 @@ final class RespHashCommands {
     }
 
     private void putNumber(RespCommandContext request, KeyspaceEventType event) {
-        CollectionOperationWriter writer = collections.writer()
+        CollectionOperationWriter writer = collections
+                .writer()
                 .put(HASH, request.key(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
                 .member(request.address(2), request.length(2))
                 .value(number.address(), number.length());

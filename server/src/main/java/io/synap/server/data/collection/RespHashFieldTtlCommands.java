@@ -170,11 +170,17 @@ final class RespHashFieldTtlCommands {
         int first = parseFieldsClause(request, parseConditions(request), 1);
         long deadline = parseDeadline(request, 2, timeUnit);
         boolean removes = deadline <= request.access().now();
-        updateDeadlines(request, collections.open(request, 1, HASH), first, deadline, eventFor(request, deadline), (hash, oldDeadline) -> {
-            boolean changes = oldDeadline != ABSENT && meetsConditions(oldDeadline, deadline);
-            request.reply().integer(oldDeadline == ABSENT ? ABSENT : !changes ? 0 : removes ? REMOVED : 1);
-            return changes;
-        });
+        updateDeadlines(
+                request,
+                collections.open(request, 1, HASH),
+                first,
+                deadline,
+                eventFor(request, deadline),
+                (hash, oldDeadline) -> {
+                    boolean changes = oldDeadline != ABSENT && meetsConditions(oldDeadline, deadline);
+                    request.reply().integer(oldDeadline == ABSENT ? ABSENT : !changes ? 0 : removes ? REMOVED : 1);
+                    return changes;
+                });
     }
 
     private boolean meetsConditions(long oldDeadline, long deadline) {
@@ -193,10 +199,16 @@ final class RespHashFieldTtlCommands {
 
     private void persist(RespCommandContext request) {
         int first = parseFieldsClause(request, 2, 1);
-        updateDeadlines(request, collections.open(request, 1, HASH), first, 0, KeyspaceEventType.HPERSIST, (hash, oldDeadline) -> {
-            request.reply().integer(oldDeadline == ABSENT ? ABSENT : oldDeadline == 0 ? NO_DEADLINE : 1);
-            return oldDeadline > 0;
-        });
+        updateDeadlines(
+                request,
+                collections.open(request, 1, HASH),
+                first,
+                0,
+                KeyspaceEventType.HPERSIST,
+                (hash, oldDeadline) -> {
+                    request.reply().integer(oldDeadline == ABSENT ? ABSENT : oldDeadline == 0 ? NO_DEADLINE : 1);
+                    return oldDeadline > 0;
+                });
     }
 
     private void getAndRemove(RespCommandContext request) {
@@ -262,7 +274,8 @@ final class RespHashFieldTtlCommands {
                 if (changed.contains(request.address(i), request.length(i))) {
                     oldDeadline = removes ? ABSENT : deadline;
                 }
-                if (fieldHandler.handle(hash, oldDeadline) && changed.addIfAbsent(request.address(i), request.length(i))) {
+                if (fieldHandler.handle(hash, oldDeadline)
+                        && changed.addIfAbsent(request.address(i), request.length(i))) {
                     writer.member(request.address(i), request.length(i));
                     if (!removes) {
                         writer.deadline(deadline);
@@ -292,7 +305,8 @@ final class RespHashFieldTtlCommands {
             }
         }
         int putOptions = options.contains(Option.KEEPTTL) ? CollectionOperationWriter.KEEP_DEADLINES : 0;
-        CollectionOperationWriter writer = collections.writer().put(HASH, request.key(1), request.length(1), putOptions);
+        CollectionOperationWriter writer =
+                collections.writer().put(HASH, request.key(1), request.length(1), putOptions);
         long putOperation = RespHashCommands.addPairsAndEnd(request, first, writer);
         if (deadline == 0) {
             write(request, KeyspaceEventType.HSET, putOperation);
@@ -336,8 +350,9 @@ final class RespHashFieldTtlCommands {
                 request.reply().integer(deadline == 0 ? NO_DEADLINE : ABSENT);
                 continue;
             }
-            long millis =
-                    timeUnit == Option.EX || timeUnit == Option.PX ? deadline - accessor.now() : accessor.toWall(deadline);
+            long millis = timeUnit == Option.EX || timeUnit == Option.PX
+                    ? deadline - accessor.now()
+                    : accessor.toWall(deadline);
             boolean seconds = timeUnit == Option.EX || timeUnit == Option.EXAT;
             request.reply().integer(seconds ? Long.divideUnsigned(millis + 500, 1000) : millis);
         }

@@ -38,15 +38,22 @@ final class RespListCommands {
         table.add(ListDescriptors.LSET, locked(1, this::set));
         table.add(ListDescriptors.LRANGE, locked(1, this::range));
         table.add(ListDescriptors.LTRIM, locked(1, this::trim));
-        table.add(ListDescriptors.LPOS, request -> request.run(new RespListSearchCommand.Positions(collections, request)));
-        table.add(ListDescriptors.LREM, request -> request.run(new RespListSearchCommand.Removal(collections, request)));
-        table.add(ListDescriptors.LINSERT, request -> request.run(new RespListSearchCommand.Insertion(collections, request)));
+        table.add(
+                ListDescriptors.LPOS,
+                request -> request.run(new RespListSearchCommand.Positions(collections, request)));
+        table.add(
+                ListDescriptors.LREM, request -> request.run(new RespListSearchCommand.Removal(collections, request)));
+        table.add(
+                ListDescriptors.LINSERT,
+                request -> request.run(new RespListSearchCommand.Insertion(collections, request)));
     }
 
     private void push(RespCommandContext request, boolean atHead, int options) {
         collections.writer().push(request.key(1), request.length(1), atHead, options);
-        OperationOutcome outcome =
-                write(request, atHead ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH, collections.addMembersAndEnd(request, 2));
+        OperationOutcome outcome = write(
+                request,
+                atHead ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH,
+                collections.addMembersAndEnd(request, 2));
         request.reply().integer(outcome.itemNumber(CollectionOperationWriter.SIZE));
     }
 
@@ -87,7 +94,12 @@ final class RespListCommands {
         long count = RangeReplyWriter.count(start, stop, list.size());
         request.reply().array(Math.toIntExact(count));
         RangeReplyWriter.reply(
-                request, list, RangeReplyWriter.firstRank(start, list.size()), count, false, CollectionItemWriter.MEMBER);
+                request,
+                list,
+                RangeReplyWriter.firstRank(start, list.size()),
+                count,
+                false,
+                CollectionItemWriter.MEMBER);
     }
 
     private void trim(RespCommandContext request) {
@@ -97,11 +109,14 @@ final class RespListCommands {
         long kept = RangeReplyWriter.count(start, stop, size);
         if (kept < size) {
             long firstKept = kept == 0 ? 0 : RangeReplyWriter.firstRank(start, size);
-            CollectionOperationWriter writer = collections.writer().removeRanges(LIST, request.key(1), request.length(1));
+            CollectionOperationWriter writer =
+                    collections.writer().removeRanges(LIST, request.key(1), request.length(1));
             write(
                     request,
                     KeyspaceEventType.LTRIM,
-                    writer.range(0, firstKept).range(kept, size - firstKept - kept).end());
+                    writer.range(0, firstKept)
+                            .range(kept, size - firstKept - kept)
+                            .end());
         }
         request.reply().ok();
     }

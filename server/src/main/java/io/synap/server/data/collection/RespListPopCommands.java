@@ -74,15 +74,21 @@ final class RespListPopCommands {
     private void multiPop(RespCommandContext request, boolean isBlocking) {
         MultiKeyPop.Arguments pop = MultiKeyPop.Arguments.parse(request, isBlocking ? 2 : 1, "LEFT", "RIGHT");
         long timeoutMillis = isBlocking ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
-        MultiKeyPop.execute(collections, request, LIST, pop.firstKey(), pop.lastKey(), timeoutMillis, (keyIndex, list) -> {
-            MultiKeyPop.beginReply(request, 2, keyIndex);
-            popAndReply(request, keyIndex, list, pop.isFirst(), pop.count(), true);
-        });
+        MultiKeyPop.execute(
+                collections, request, LIST, pop.firstKey(), pop.lastKey(), timeoutMillis, (keyIndex, list) -> {
+                    MultiKeyPop.beginReply(request, 2, keyIndex);
+                    popAndReply(request, keyIndex, list, pop.isFirst(), pop.count(), true);
+                });
     }
 
     /** Replies with elements of one end, and removes them. */
     private void popAndReply(
-            RespCommandContext request, int keyIndex, CollectionCursor list, boolean left, long countMax, boolean asArray) {
+            RespCommandContext request,
+            int keyIndex,
+            CollectionCursor list,
+            boolean left,
+            long countMax,
+            boolean asArray) {
         long size = list.size();
         long count = Math.min(countMax, size);
         if (asArray) {
@@ -94,7 +100,8 @@ final class RespListPopCommands {
     }
 
     private void remove(RespCommandContext request, int keyIndex, boolean left, long size, long count) {
-        CollectionOperationWriter writer = collections.writer().removeRanges(LIST, request.key(keyIndex), request.length(keyIndex));
+        CollectionOperationWriter writer =
+                collections.writer().removeRanges(LIST, request.key(keyIndex), request.length(keyIndex));
         write(
                 request,
                 left ? KeyspaceEventType.LPOP : KeyspaceEventType.RPOP,

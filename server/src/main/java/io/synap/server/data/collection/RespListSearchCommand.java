@@ -131,7 +131,8 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         @Override
         protected void finish(RespCommandContext request) {
             try (var out = new LargeOperationBuilder(
-                    request.access(), collections.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
+                    request.access(),
+                    collections.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
                 long match = ranks.first();
                 for (int removed = 0; removed < ranks.size(); ) {
                     long first = RawMemory.getLong(match);
@@ -139,7 +140,8 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
                     do {
                         match = OffHeapMemberBuffer.next(match);
                         runLength++;
-                    } while (removed + runLength < ranks.size() && Math.abs(RawMemory.getLong(match) - first) == runLength);
+                    } while (removed + runLength < ranks.size()
+                            && Math.abs(RawMemory.getLong(match) - first) == runLength);
                     out.nextItem().range(backwards ? first - runLength + 1 : first - removed, runLength);
                     removed += runLength;
                 }
@@ -166,7 +168,9 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
                 request.reply().integer(size() == 0 ? 0 : -1);
                 return;
             }
-            collections.writer().insert(request.key(1), request.length(1), RawMemory.getLong(ranks.first()) + (after ? 1 : 0));
+            collections
+                    .writer()
+                    .insert(request.key(1), request.length(1), RawMemory.getLong(ranks.first()) + (after ? 1 : 0));
             write(request, KeyspaceEventType.LINSERT, collections.addMembersAndEnd(request, 4));
             request.reply().integer(size() + 1);
         }

@@ -63,7 +63,8 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         int itemCount = (int) (count < 0 && size > 0 ? -count : Math.clamp(count, 0, size));
         boolean withPairs = request.count() == 4;
         reply.array(withPairs && !reply.isResp3() ? 2 * itemCount : itemCount);
-        CollectionItemWriter itemWriter = !withPairs ? CollectionItemWriter.MEMBER : reply.isResp3() ? nested(pairWriter) : pairWriter;
+        CollectionItemWriter itemWriter =
+                !withPairs ? CollectionItemWriter.MEMBER : reply.isResp3() ? nested(pairWriter) : pairWriter;
         if (size == 0 || count >= size) {
             RangeReplyWriter.replyAll(request, items, itemWriter);
         } else {

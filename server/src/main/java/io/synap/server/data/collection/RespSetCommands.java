@@ -48,7 +48,8 @@ final class RespSetCommands {
                 request -> RespRandomMemberCommand.execute(collections, request, SET, "", CollectionItemWriter.MEMBER));
         lockingTable.add(
                 SetDescriptors.SSCAN,
-                request -> RespCollectionScanCommand.execute(collections, request, SET, "", CollectionItemWriter.MEMBER));
+                request ->
+                        RespCollectionScanCommand.execute(collections, request, SET, "", CollectionItemWriter.MEMBER));
         addAlgebra(table, RespSetAlgebraCommand.Kind.SINTER, SetDescriptors.SINTER, SetDescriptors.SINTERSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SUNION, SetDescriptors.SUNION, SetDescriptors.SUNIONSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SDIFF, SetDescriptors.SDIFF, SetDescriptors.SDIFFSTORE);
@@ -123,7 +124,8 @@ final class RespSetCommands {
             write(
                     request,
                     KeyspaceEventType.SPOP,
-                    collections.writer()
+                    collections
+                            .writer()
                             .replace(SET, request.key(1), request.length(1), 0, 0)
                             .end());
         } else if (set.size() == 0) {

@@ -44,6 +44,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     private final List<CollectionCursor> sources = new ArrayList<>();
     /** The versions of the source keys when they were retained; null before the first step. */
     private long @Nullable [] versions;
+
     private long destinationVersion;
     private @Nullable CollectionReplacement replacement;
     private KeyspaceEventType storeEvent = KeyspaceEventType.NONE;
@@ -71,7 +72,9 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
 
     /** Opens a source. */
     protected CollectionCursor open(RespCommandContext request, int keyIndex) {
-        return destination == keyIndex ? collections.open(request, keyIndex, type) : collections.read(request, keyIndex, type);
+        return destination == keyIndex
+                ? collections.open(request, keyIndex, type)
+                : collections.read(request, keyIndex, type);
     }
 
     /** Starts or restarts the computation. The list is in key order, and the subclass may reorder it. */

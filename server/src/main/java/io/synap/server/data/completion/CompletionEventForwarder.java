@@ -90,8 +90,8 @@ final class CompletionEventForwarder {
         if (kind == OPEN) {
             return new CompletionEventPublisher.Task.Open(name);
         }
-        OperationRequester requester =
-                new OperationRequester(ShardGroupRpcCodec.readString(in), ShardGroupRpcCodec.readString(in), in.readBoolean());
+        OperationRequester requester = new OperationRequester(
+                ShardGroupRpcCodec.readString(in), ShardGroupRpcCodec.readString(in), in.readBoolean());
         if (kind == WATCH) {
             return new CompletionEventPublisher.Task.Watch(
                     new RedriveCompletionPoller.Watched(requester, name, Bytes.of(ShardGroupRpcCodec.readBytes(in))));

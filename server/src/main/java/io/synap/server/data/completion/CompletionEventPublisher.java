@@ -88,11 +88,13 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     /** Receives the results of operations. Thread-safe. */
     public interface CompletionListener {
         /** @param error null if the operation has succeeded */
-        void onCompleted(OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error);
+        void onCompleted(
+                OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error);
     }
 
     /** Reports the end of an operation to the requester, if it is known. */
-    public void onCompleted(OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error) {
+    public void onCompleted(
+            OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error) {
         writeTasks(new OperationCompletionEvent(
                         requester, subject.type(), subject.aggregateType(), subject.aggregateId(), data, error))
                 .forEach(this::enqueue);
@@ -160,7 +162,8 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         long lastSweepNanos = System.nanoTime();
         try {
             while (true) {
-                Task task = tasks.poll(redrivePoller.isEmpty() ? SWEEP_MILLIS : REDRIVE_POLL_MILLIS, TimeUnit.MILLISECONDS);
+                Task task =
+                        tasks.poll(redrivePoller.isEmpty() ? SWEEP_MILLIS : REDRIVE_POLL_MILLIS, TimeUnit.MILLISECONDS);
                 if (task instanceof Task.Stop) {
                     return;
                 }
@@ -223,7 +226,9 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     }
 
     private void watch(RedriveCompletionPoller.Watched redrive) {
-        roomWriter.accessor().ensureServed(1L << HashSlots.shardOf(redrive.source().toArray()));
+        roomWriter
+                .accessor()
+                .ensureServed(1L << HashSlots.shardOf(redrive.source().toArray()));
         if (redrivePoller.isFull()) {
             LOG.error("the result of a redrive will not be reported: too many are watched ({})", redrive);
         } else {

@@ -116,7 +116,8 @@ final class CompletionRoomWriter {
         if (event.error() != null) {
             data.put("error", event.error());
         }
-        roomWriter.begin(room, event.eventName(), data)
+        roomWriter
+                .begin(room, event.eventName(), data)
                 .field(StreamEventFieldFormat.AGGREGATE_TYPE, event.aggregateType())
                 .field(StreamEventFieldFormat.AGGREGATE_ID, event.aggregateId())
                 .field(StreamEventFieldFormat.USER_ID, requester.userId())
@@ -205,7 +206,8 @@ final class CompletionRoomWriter {
             for (Bytes room : accessor.shard(shard).isServed() ? sweepCandidates(shard) : List.<Bytes>of()) {
                 var _ = applyUnderLock(room, this::expiryOperation);
                 if (topics.roomConsumerGroupCount(room) == 0
-                        && applyUnderLock(room, lockedRoom -> isIdle(lockedRoom) ? new StreamOperation.Delete(room) : null)) {
+                        && applyUnderLock(
+                                room, lockedRoom -> isIdle(lockedRoom) ? new StreamOperation.Delete(room) : null)) {
                     removed++;
                 }
             }
@@ -243,7 +245,8 @@ final class CompletionRoomWriter {
         return room.length() == 0
                 && isCompletionRoom(room)
                 && room.groups() == null
-                && Math.max(room.created(), accessor.ofWall(room.lastIdMillis())) < accessor.now() - settings.idleMillis()
+                && Math.max(room.created(), accessor.ofWall(room.lastIdMillis()))
+                        < accessor.now() - settings.idleMillis()
                 && subscriberCounts.count(Bytes.of(room.name())) == 0;
     }
 

@@ -56,7 +56,8 @@ final class RedriveCompletionPoller {
     List<Watched> removeMigrated() {
         ShardGroupTopology topology = accessor.groups();
         List<Watched> moved = watched.stream()
-                .filter(redrive -> topology.owner(HashSlots.shardOf(redrive.source().toArray())) != topology.ownGroup())
+                .filter(redrive ->
+                        topology.owner(HashSlots.shardOf(redrive.source().toArray())) != topology.ownGroup())
                 .toList();
         watched.removeAll(moved);
         return moved;
@@ -126,7 +127,8 @@ final class RedriveCompletionPoller {
         return event(redrive, job.isPaused(), job.redriven(), job.deadLetteredAgain());
     }
 
-    private static OperationCompletionEvent event(Watched redrive, boolean halted, long redriven, long deadLetteredAgain) {
+    private static OperationCompletionEvent event(
+            Watched redrive, boolean halted, long redriven, long deadLetteredAgain) {
         Map<String, Object> data = new LinkedHashMap<>();
         data.put("redriven", redriven);
         data.put("died_again", deadLetteredAgain);

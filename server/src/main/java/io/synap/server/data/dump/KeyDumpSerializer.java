@@ -87,7 +87,9 @@ public final class KeyDumpSerializer implements ResumableCommand {
                         copy(accessor, length, target -> KeyValueEntry.copyValue(entry, 0, length, target))));
             } else {
                 writer = new DumpPayloadWriter(KeyValueEntry.has(entry, KeyValueEntry.TIMED));
-                items = new CollectionCursor().open(shard, entry, accessor.now()).retain();
+                items = new CollectionCursor()
+                        .open(shard, entry, accessor.now())
+                        .retain();
                 return items.seek(0);
             }
             return true;
@@ -163,13 +165,15 @@ public final class KeyDumpSerializer implements ResumableCommand {
         byte[] name = group.name();
         Map<Bytes, List<RdbValueElement>> byConsumer = new LinkedHashMap<>();
         for (GroupConsumer consumer : group.consumers()) {
-            RdbValueElement reader = new RdbValueElement.Reader(name, consumer.name(), accessor.toWall(consumer.seenMillis()));
+            RdbValueElement reader =
+                    new RdbValueElement.Reader(name, consumer.name(), accessor.toWall(consumer.seenMillis()));
             byConsumer.put(Bytes.of(consumer.name()), new ArrayList<>(List.of(reader)));
         }
         var _ = group.visitPending(null, 0, Integer.MAX_VALUE, pending -> {
             GroupConsumer holder = group.holder(pending);
             byte[] reader = holder == null ? NO_CONSUMER : holder.name();
-            return byConsumer.computeIfAbsent(
+            return byConsumer
+                    .computeIfAbsent(
                             Bytes.of(reader),
                             _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(name, reader, 0))))
                     .add(new RdbValueElement.Pending(

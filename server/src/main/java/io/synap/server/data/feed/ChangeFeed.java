@@ -171,8 +171,8 @@ public final class ChangeFeed implements AutoCloseable {
 
     private void add(ChangeFeedReader subscriber) {
         if (subscribers.size() >= limits.subscribersMax()) {
-            throw LimitHitCounter.CHANGE_READERS.recordRefusal(
-                    new SynapException(ErrorCode.OVERLOADED, "too many change feed subscribers (feed.subscribers_max)"));
+            throw LimitHitCounter.CHANGE_READERS.recordRefusal(new SynapException(
+                    ErrorCode.OVERLOADED, "too many change feed subscribers (feed.subscribers_max)"));
         }
         subscribers.add(subscriber);
         updatePendingLimit();
@@ -182,7 +182,8 @@ public final class ChangeFeed implements AutoCloseable {
     /** Divides the budget for in-flight changes among the subscribers. */
     private void updatePendingLimit() {
         long bytesPerSubscriber = TOTAL_PENDING_BYTES_MAX / Math.max(1, subscribers.size());
-        pendingBytesMax = Math.min(limits.pendingBytesMax(), Math.max(SUBSCRIBER_PENDING_BYTES_MIN, bytesPerSubscriber));
+        pendingBytesMax =
+                Math.min(limits.pendingBytesMax(), Math.max(SUBSCRIBER_PENDING_BYTES_MIN, bytesPerSubscriber));
     }
 
     /** The maximum size of one subscriber's in-flight changes. */

@@ -116,7 +116,8 @@ final class ChangeFeedArguments {
     /** Returns the start after a version of a key. The list must hold exactly one key without wildcards. */
     static Start after(ChangeFeed feed, List<String> keys, long version) {
         if (keys.size() != 1 || isPattern(keys.getFirst())) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'from_version' requires exactly one key without wildcards");
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT, "'from_version' requires exactly one key without wildcards");
         }
         int shard = HashSlots.shardOf(keys.getFirst().getBytes(StandardCharsets.UTF_8));
         return startAtOrOldest(feed, feed.after(shard, version));
@@ -141,10 +142,11 @@ final class ChangeFeedArguments {
     static long shards(List<String> keys) {
         long shards = 0;
         for (String key : keys) {
-            String literalPrefix = key.substring(
-                    0, (int) key.chars().takeWhile(character -> !isWildcard(character)).count());
+            String literalPrefix = key.substring(0, (int)
+                    key.chars().takeWhile(character -> !isWildcard(character)).count());
             int open = literalPrefix.indexOf('{');
-            boolean isSingleShard = literalPrefix.equals(key) || (open >= 0 && literalPrefix.indexOf('}', open) > open + 1);
+            boolean isSingleShard =
+                    literalPrefix.equals(key) || (open >= 0 && literalPrefix.indexOf('}', open) > open + 1);
             shards |= isSingleShard ? 1L << HashSlots.shardOf(literalPrefix.getBytes(StandardCharsets.UTF_8)) : -1L;
         }
         return shards;

@@ -35,7 +35,10 @@ public final class ChangeFeedFilter {
     }
 
     private ChangeFeedFilter(
-            Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions permissions, boolean allDatabases) {
+            Set<ChangedObjectType> families,
+            List<String> patterns,
+            EffectivePermissions permissions,
+            boolean allDatabases) {
         this.allDatabases = allDatabases;
         this.permissions = permissions;
         this.families = families.isEmpty() ? EnumSet.allOf(ChangedObjectType.class) : EnumSet.copyOf(families);

@@ -36,9 +36,11 @@ public final class ChangeFeedHandlerRegistry {
         this.keyWatchSource = new KeyWatchSubscriptionSource(feed, accessor, json);
         registry.add(ChangeFeedDescriptors.CHANGES_READ, this::read);
         registry.add(
-                ChangeFeedDescriptors.CHANGES_SUBSCRIBE, call -> call.subscriberSession().subscribe(call, changeSource));
+                ChangeFeedDescriptors.CHANGES_SUBSCRIBE,
+                call -> call.subscriberSession().subscribe(call, changeSource));
         registry.add(ChangeFeedDescriptors.CHANGES_UNSUBSCRIBE, UnsubscribeHandlers::close);
-        registry.add(ChangeFeedDescriptors.KV_WATCH, call -> call.subscriberSession().subscribe(call, keyWatchSource));
+        registry.add(
+                ChangeFeedDescriptors.KV_WATCH, call -> call.subscriberSession().subscribe(call, keyWatchSource));
         registry.add(ChangeFeedDescriptors.KV_UNWATCH, UnsubscribeHandlers::close);
     }
 
@@ -48,18 +50,31 @@ public final class ChangeFeedHandlerRegistry {
         FieldSchema keyQuery = ChangeFeedDescriptors.WATCH_QUERY;
         String feedDescription = "Changes of all families, as they come.";
         String keyDescription = "Changes of the keys that match, with their values, as they come.";
-        SubscriptionRoute watch =
-                SubscriptionRoute.webSocket(ChangeFeedDescriptors.KV_WATCH, "/ws/kv", keyQuery, keyDescription, keyWatchSource);
+        SubscriptionRoute watch = SubscriptionRoute.webSocket(
+                ChangeFeedDescriptors.KV_WATCH, "/ws/kv", keyQuery, keyDescription, keyWatchSource);
         return List.of(
                 SubscriptionRoute.webSocket(
-                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, "/ws/changes", feedQuery, feedDescription, changeSource),
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE,
+                        "/ws/changes",
+                        feedQuery,
+                        feedDescription,
+                        changeSource),
                 watch,
                 watch.compatibleAlias("/kv/ws", keyQuery),
                 SubscriptionRoute.events(
-                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES_PATH, feedQuery, feedDescription, changeSource),
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE,
+                        CHANGES_PATH,
+                        feedQuery,
+                        feedDescription,
+                        changeSource),
                 SubscriptionRoute.events(
-                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES_PATH + "/live", feedQuery, feedDescription, changeSource),
-                SubscriptionRoute.events(ChangeFeedDescriptors.KV_WATCH, "/api/v1/kv/live", keyQuery, keyDescription, keyWatchSource));
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE,
+                        CHANGES_PATH + "/live",
+                        feedQuery,
+                        feedDescription,
+                        changeSource),
+                SubscriptionRoute.events(
+                        ChangeFeedDescriptors.KV_WATCH, "/api/v1/kv/live", keyQuery, keyDescription, keyWatchSource));
     }
 
     private void read(CommandCall call) {

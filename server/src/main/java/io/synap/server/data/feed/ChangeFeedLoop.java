@@ -237,7 +237,9 @@ final class ChangeFeedLoop implements Runnable {
     private void deliver(OperationChangeDecoder changeDecoder, WalTailer tailer) {
         boolean anyFull = false;
         while (changeDecoder.next()) {
-            for (ChangeFeedReader reader : changeDecoder.hasName() ? live.candidates(changeDecoder.name(), changeDecoder.nameLength()) : live.all()) {
+            for (ChangeFeedReader reader : changeDecoder.hasName()
+                    ? live.candidates(changeDecoder.name(), changeDecoder.nameLength())
+                    : live.all()) {
                 if (reader.offer(changeDecoder)) {
                     changes.increment();
                     anyFull |= reader.isFull();

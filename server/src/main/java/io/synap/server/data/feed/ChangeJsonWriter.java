@@ -76,7 +76,10 @@ final class ChangeJsonWriter {
                 writeDeadline(out, value.deadlineMillis());
             }
             case Detail.Collection collection ->
-                out.name("value_type").text(collection.type().text()).name("truncated").flag(true);
+                out.name("value_type")
+                        .text(collection.type().text())
+                        .name("truncated")
+                        .flag(true);
             case Detail.Superseded ignored -> out.name("superseded").flag(true);
             case Detail.RenamedTo renamed -> writeName(out, "to", renamed.target());
             case Detail.RenamedFrom renamed -> {

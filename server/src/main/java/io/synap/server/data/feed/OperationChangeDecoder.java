@@ -147,7 +147,9 @@ final class OperationChangeDecoder {
                     tailer.sequence(),
                     accessor.toWall(tailer.time()),
                     detail(),
-                    withCursors && isLastChange ? new ChangeFeedPosition(history.get(), tailer.position()).cursor() : "");
+                    withCursors && isLastChange
+                            ? new ChangeFeedPosition(history.get(), tailer.position()).cursor()
+                            : "");
             cachedChange = entry;
         }
         return entry;
@@ -239,7 +241,8 @@ final class OperationChangeDecoder {
     }
 
     private Detail setDetail() {
-        Detail value = EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? currentValue() : new Detail.None();
+        Detail value =
+                EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? currentValue() : new Detail.None();
         if (!(value instanceof Detail.Value) && !(value instanceof Detail.LongValue)) {
             long deadline = accessor.toWall(EncodedOperation.deadline(operation));
             int length = EncodedOperation.valueLength(operation);
@@ -286,6 +289,7 @@ final class OperationChangeDecoder {
     }
 
     private static Bytes key(long encodedOperation) {
-        return Bytes.of(RawMemory.toArray(EncodedOperation.key(encodedOperation), EncodedOperation.keyLength(encodedOperation)));
+        return Bytes.of(RawMemory.toArray(
+                EncodedOperation.key(encodedOperation), EncodedOperation.keyLength(encodedOperation)));
     }
 }

@@ -170,10 +170,12 @@ public final class KeyDescriptors {
             .variantOf(EXPIRE)
             .redis("PEXPIRE", -3, KeySpec.ONE, FAST)
             .at(EXPIRE_ROUTE);
-    static final CommandSpec EXPIREAT = RETRIED.write("kv.expireat", "Sets the expiry of a key as a Unix time in seconds.")
+    static final CommandSpec EXPIREAT = RETRIED.write(
+                    "kv.expireat", "Sets the expiry of a key as a Unix time in seconds.")
             .variantOf(EXPIRE)
             .redis("EXPIREAT", -3, KeySpec.ONE, FAST);
-    static final CommandSpec PEXPIREAT = RETRIED.write("kv.pexpireat", "Sets the expiry of a key as a Unix time in milliseconds.")
+    static final CommandSpec PEXPIREAT = RETRIED.write(
+                    "kv.pexpireat", "Sets the expiry of a key as a Unix time in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIREAT", -3, KeySpec.ONE, FAST);
     static final CommandSpec EXPIRETIME = ON_KEY.read("kv.expiretime", "Returns when a key expires, in seconds.")

@@ -33,8 +33,12 @@ final class KeyHandlers {
                 .add(KeyDescriptors.TOUCH, this::touch)
                 .add(KeyDescriptors.EXPIRE, call -> expire(call, TtlArgumentParser.requireDeadline(call.payload())))
                 .add(KeyDescriptors.EXPIREAT, call -> expire(call, TtlArgumentParser.requireDeadline(call.payload())))
-                .add(KeyDescriptors.PEXPIRE, call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
-                .add(KeyDescriptors.PEXPIREAT, call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
+                .add(
+                        KeyDescriptors.PEXPIRE,
+                        call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
+                .add(
+                        KeyDescriptors.PEXPIREAT,
+                        call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
                 .add(KeyDescriptors.PERSIST, this::persist)
                 .add(KeyDescriptors.TTL, this::deadline)
                 .add(KeyDescriptors.PTTL, this::deadline)

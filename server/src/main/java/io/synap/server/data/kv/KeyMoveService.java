@@ -79,7 +79,8 @@ public final class KeyMoveService {
 
     /** Estimates the log space that the request needs. */
     public long logBytes(MoveRequest request) {
-        long content = isInPlace(request, typeOf(request.source())) ? 0 : usedBytes(request.source(), accessor.database());
+        long content =
+                isInPlace(request, typeOf(request.source())) ? 0 : usedBytes(request.source(), accessor.database());
         return OPERATIONS_BYTES
                 + request.source().length()
                 + request.target().length()
@@ -165,7 +166,11 @@ public final class KeyMoveService {
                     accessor,
                     collectionWriter,
                     new CollectionReplacement.Target(
-                            request.database(), request.target(), source.type(), options, KeyValueEntry.deadline(entry)),
+                            request.database(),
+                            request.target(),
+                            source.type(),
+                            options,
+                            KeyValueEntry.deadline(entry)),
                     source.size(),
                     out -> {
                         source.addItem(out, options);
@@ -362,7 +367,8 @@ public final class KeyMoveService {
     }
 
     private void checkCopySize(long bytes) {
-        accessor.transactionLimit().check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
+        accessor.transactionLimit()
+                .check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
     }
 
     private void addToTarget(MoveRequest request, long operation, boolean isFirst) {

@@ -120,7 +120,9 @@ public final class KeyspaceScatterGather {
     private static long count(ShardAccessor accessor, long shards) {
         long sum = 0;
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
-            sum += accessor.openAt(Long.numberOfTrailingZeros(remainingShards)).databases().liveKeyCount(0, accessor.now());
+            sum += accessor.openAt(Long.numberOfTrailingZeros(remainingShards))
+                    .databases()
+                    .liveKeyCount(0, accessor.now());
             accessor.close();
         }
         return sum;

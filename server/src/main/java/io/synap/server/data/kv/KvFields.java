@@ -68,8 +68,8 @@ final class KvFields {
             integer("rate", "The number of tokens per period.").atLeast(1);
     static final Field PERIOD_MS =
             integer("period_ms", "The period; 1000 by default.").atLeast(1);
-    static final Field BURST = integer("burst", "The burst size; equal to rate by default.")
-            .atLeast(1);
+    static final Field BURST =
+            integer("burst", "The burst size; equal to rate by default.").atLeast(1);
     static final Field QUANTITY = integer(
                     "quantity", "The cost of this request in tokens; 1 by default. With 0 the limiter is only read.")
             .atLeast(0);

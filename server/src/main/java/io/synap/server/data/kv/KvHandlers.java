@@ -42,7 +42,9 @@ final class KvHandlers {
                 .add(KvValueDescriptors.SET, call -> set(call, call.payload(), 0))
                 .add(KvValueDescriptors.SETNX, call -> set(call, call.payload(), OperationFlags.IF_ABSENT))
                 .add(KvValueDescriptors.SETEX, call -> set(call, TtlArgumentParser.requireDeadline(call.payload()), 0))
-                .add(KvValueDescriptors.PSETEX, call -> set(call, TtlArgumentParser.requireDeadlineInMillis(call.payload()), 0))
+                .add(
+                        KvValueDescriptors.PSETEX,
+                        call -> set(call, TtlArgumentParser.requireDeadlineInMillis(call.payload()), 0))
                 .add(KvValueDescriptors.GETSET, this::getSet)
                 .add(KvValueDescriptors.GETDEL, this::getDelete)
                 .add(KvValueDescriptors.GETEX, this::getAndExpire)
@@ -72,8 +74,10 @@ final class KvHandlers {
         ValueJsonCodec.read(fields, adapter.value);
         long now = adapter.now();
         long expiry = TtlArgumentParser.readExpiry(fields.find(KvFields.EXPIRY), now);
-        KvSetOptions options =
-                KvSetOptions.of(fields, now).withFlags(condition).withDeadline(expiry).validated();
+        KvSetOptions options = KvSetOptions.of(fields, now)
+                .withFlags(condition)
+                .withDeadline(expiry)
+                .validated();
         if (options.returnsOld()) {
             call.accessFilter().requireAdditional(Permission.READ, adapter.key);
         }
@@ -99,7 +103,9 @@ final class KvHandlers {
         boolean found = adapter.readString(entry -> {
             if (KeyValueEntry.isLarge(entry)) {
                 call.stream(
-                        versioned ? replies.retainWithMetadata(entry) : replies.retain(entry, form, KvReplyWriter.BARE));
+                        versioned
+                                ? replies.retainWithMetadata(entry)
+                                : replies.retain(entry, form, KvReplyWriter.BARE));
             } else if (versioned) {
                 replies.writeWithMetadata(call.out(), entry);
             } else {

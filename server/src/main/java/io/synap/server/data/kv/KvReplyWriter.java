@@ -239,7 +239,8 @@ public final class KvReplyWriter {
                 .keys()
                 .randomEntry(
                         random.nextLong(),
-                        entry -> ValueJsonCodec.writeValue(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
+                        entry -> ValueJsonCodec.writeValue(
+                                out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
         if (out.size() == sizeBefore) {
             out.nullValue();
         }

@@ -51,9 +51,15 @@ public final class KvService {
      * @param version the version that the key must have with IF_VERSION; 0 if it must be absent
      */
     public OperationOutcome set(
-            NativeRange key, NativeRange value, int flags, long deadline, long version, OperationResultSink oldValueSink) {
+            NativeRange key,
+            NativeRange value,
+            int flags,
+            long deadline,
+            long version,
+            OperationResultSink oldValueSink) {
         int allFlags = withVersion(flags) | withDeadline(deadline);
-        return write(OperationType.SET, allFlags, key, value.address(), value.length(), deadline, version, oldValueSink);
+        return write(
+                OperationType.SET, allFlags, key, value.address(), value.length(), deadline, version, oldValueSink);
     }
 
     /** Deletes a key; the flags can be IF_VERSION and RETURN_OLD. */

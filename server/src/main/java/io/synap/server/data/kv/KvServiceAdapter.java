@@ -157,7 +157,8 @@ public final class KvServiceAdapter {
         if (returnOld) {
             access.markReadsOldValue();
         }
-        return checked(kvService.delete(key, flags, Math.max(0, version), returnOld ? oldValueCopier : ShardAccessor.noSink()))
+        return checked(kvService.delete(
+                        key, flags, Math.max(0, version), returnOld ? oldValueCopier : ShardAccessor.noSink()))
                 .done();
     }
 

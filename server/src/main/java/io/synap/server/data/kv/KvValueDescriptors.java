@@ -51,7 +51,8 @@ public final class KvValueDescriptors {
             .withPreconditions()
             .about("Set a value: the body as it is, or a JSON object.")
             .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
-            .requestBody(NEW_VALUE, optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
+            .requestBody(
+                    NEW_VALUE, optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
             .returns(
                     optional(KEY, KvFields.KEY_BASE64),
                     VERSION,
@@ -202,8 +203,10 @@ public final class KvValueDescriptors {
             .returns(KvFields.TEXT_VALUE, VERSION)
             .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incrfloat")
-            .at(post("/api/v1/kv/{key}/incrbyfloat").about("Add to a decimal number; the exact sum is returned as text."));
-    static final CommandSpec LIMIT_TAKE = RETRIED.modify("limit.take", "Takes tokens from a rate limiter, if enough are available.")
+            .at(post("/api/v1/kv/{key}/incrbyfloat")
+                    .about("Add to a decimal number; the exact sum is returned as text."));
+    static final CommandSpec LIMIT_TAKE = RETRIED.modify(
+                    "limit.take", "Takes tokens from a rate limiter, if enough are available.")
             .takes(KvFields.RATE, optional(KvFields.PERIOD_MS, KvFields.BURST, KvFields.QUANTITY))
             .returns(
                     flag("allowed", "Whether the request is allowed. If not, no tokens were taken."),

@@ -100,8 +100,8 @@ final class KvValueHttpHandlers {
         if (options.returnsOld()) {
             exchange.accessFilter().requireAdditional(Permission.READ, adapter.key);
         }
-        OperationOutcome outcome =
-                adapter.setAndRecordPresence(withPreconditions(exchange, options).validated());
+        OperationOutcome outcome = adapter.setAndRecordPresence(
+                withPreconditions(exchange, options).validated());
         if (!outcome.applied()) {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
@@ -152,7 +152,8 @@ final class KvValueHttpHandlers {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
         String match = exchange.header(HeaderNames.IF_MATCH);
-        long version = match == null || EntityTags.isAny(match) ? -1 : EntityTags.expectedVersion(match, replies::version);
+        long version =
+                match == null || EntityTags.isAny(match) ? -1 : EntityTags.expectedVersion(match, replies::version);
         if (!adapter.delete(version, false)) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }

@@ -97,7 +97,8 @@ final class MultiKeyOperations {
     void read(CommandCall call, JsonNode keys, Reader reader) {
         SlicedReplyWriter slicedRead = slicedRead(keys, reader);
         // A transaction has locked the shards, and has its own limit for results.
-        if (adapter.access().isInTransaction() || !tryAtomically(keys, false, () -> readAtOnce(slicedRead, call.out()))) {
+        if (adapter.access().isInTransaction()
+                || !tryAtomically(keys, false, () -> readAtOnce(slicedRead, call.out()))) {
             call.defer(slicedRead);
         }
     }

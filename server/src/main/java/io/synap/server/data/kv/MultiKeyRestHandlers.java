@@ -56,7 +56,8 @@ final class MultiKeyRestHandlers {
         KeyScanPageWriter scan = new KeyScanPageWriter(
                 adapter.access(),
                 allowed,
-                entry -> (type == null || KeyValueEntry.type(entry).text().equals(type)) && keyFilter.matchesEntry(entry),
+                entry -> (type == null || KeyValueEntry.type(entry).text().equals(type))
+                        && keyFilter.matchesEntry(entry),
                 arguments.textOrNull(CommonCommandFields.CURSOR),
                 limit,
                 PAGE_VISITS_MAX,
@@ -64,7 +65,11 @@ final class MultiKeyRestHandlers {
                 (out, count, cursor) -> {
                     ListPagination.metadata(out, limit);
                     out.name("cursor").any(cursor);
-                    if (prefix == null && pattern == null && type == null && allowed.allowsAllNames() && adapter.servesAll()) {
+                    if (prefix == null
+                            && pattern == null
+                            && type == null
+                            && allowed.allowsAllNames()
+                            && adapter.servesAll()) {
                         out.name("total").number(replies.keyCount());
                     }
                     out.endObject().endObject();

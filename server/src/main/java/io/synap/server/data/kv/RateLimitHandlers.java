@@ -24,7 +24,9 @@ final class RateLimitHandlers {
         JsonObjectReader payload = call.payload();
         long rate = payload.integer(KvFields.RATE);
         RateLimit limit = RateLimit.of(
-                payload.integer(KvFields.BURST, rate), rate, payload.integer(KvFields.PERIOD_MS, DEFAULT_PERIOD_MILLIS));
+                payload.integer(KvFields.BURST, rate),
+                rate,
+                payload.integer(KvFields.PERIOD_MS, DEFAULT_PERIOD_MILLIS));
         RateLimit.AcquireResult result = adapter.tryAcquire(limit, payload.integer(KvFields.QUANTITY, 1));
         call.out()
                 .beginObject()

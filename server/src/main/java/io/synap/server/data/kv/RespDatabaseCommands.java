@@ -26,8 +26,8 @@ final class RespDatabaseCommands {
     private void size(RespCommandContext call) {
         call.access()
                 .keys()
-                .atomically(
-                        () -> call.reply().integer(databases.size(call.accessFilter().permissions())));
+                .atomically(() ->
+                        call.reply().integer(databases.size(call.accessFilter().permissions())));
     }
 
     private void flush(RespCommandContext call, int first, int last) {

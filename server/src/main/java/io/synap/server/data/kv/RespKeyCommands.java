@@ -84,7 +84,8 @@ final class RespKeyCommands {
         try {
             checkRoomPermissions(call);
             // A transaction or script has already taken these locks before its first write.
-            if (!call.loop().atomicExecutor().isExecuting() && !accessor.transaction().hasWritten()) {
+            if (!call.loop().atomicExecutor().isExecuting()
+                    && !accessor.transaction().hasWritten()) {
                 accessor.rooms().lockExclusiveGroups();
             }
             int removed = 0;
@@ -114,7 +115,8 @@ final class RespKeyCommands {
 
     /** Checks that the client may delete the rooms among the keys, before anything is deleted. */
     private static void checkRoomPermissions(RespCommandContext call) {
-        boolean mayRemoveRooms = call.accessFilter().permissions().allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE);
+        boolean mayRemoveRooms =
+                call.accessFilter().permissions().allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE);
         // With many keys it is faster to examine each shard once.
         long examinedShards = 0;
         long shardsWithRooms = 0;

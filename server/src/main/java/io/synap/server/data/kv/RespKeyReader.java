@@ -114,7 +114,8 @@ final class RespKeyReader {
      * Passes a key's entry or a room to its handler, without counting as an access. Replies with null if neither
      * exists.
      */
-    static void inspect(RespCommandContext call, int argument, LongConsumer entryHandler, Consumer<StreamRoom> roomHandler) {
+    static void inspect(
+            RespCommandContext call, int argument, LongConsumer entryHandler, Consumer<StreamRoom> roomHandler) {
         long entry = call.access().peekEntry(call.key(argument), call.length(argument));
         try {
             StreamRoom room = findReadableRoom(call, call.key(argument), call.length(argument));

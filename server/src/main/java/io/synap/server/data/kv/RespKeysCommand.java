@@ -77,7 +77,8 @@ final class RespKeysCommand {
             connection.setPartialReplyBytes(cursor == 0 ? 0 : matchedKeys.bytes());
         } catch (SynapException e) {
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
-                requiredSyncPosition = Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
+                requiredSyncPosition =
+                        Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runSlice);
                 return;
             }

@@ -91,7 +91,8 @@ final class RespKeyspaceCommands {
         private int visited;
         private int matchCount;
 
-        KeyCollector(RespReplyEncoder out, ResourceAccessFilter allowed, @Nullable Glob pattern, @Nullable String type) {
+        KeyCollector(
+                RespReplyEncoder out, ResourceAccessFilter allowed, @Nullable Glob pattern, @Nullable String type) {
             this.allowed = allowed;
             this.out = out;
             this.pattern = pattern;

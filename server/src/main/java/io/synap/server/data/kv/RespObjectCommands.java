@@ -82,7 +82,8 @@ public final class RespObjectCommands {
 
     private static void idleTime(RespCommandContext call, long millis) {
         if (isLfuPolicy(call)) {
-            throw RespCommandContext.error("An LFU maxmemory policy is selected, idle time not tracked." + POLICY_SWITCH_NOTE);
+            throw RespCommandContext.error(
+                    "An LFU maxmemory policy is selected, idle time not tracked." + POLICY_SWITCH_NOTE);
         }
         call.reply().integer(Math.max(0, millis) / 1000);
     }

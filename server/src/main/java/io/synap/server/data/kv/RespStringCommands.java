@@ -188,7 +188,8 @@ final class RespStringCommands {
 
     private void incrementFloat(RespCommandContext call) {
         int shard = HashSlots.shardOf(call.key(1), call.length(1));
-        OldValueReplyWriter sink = resultWriter.prepare(call.loop().node().engine().shard(shard));
+        OldValueReplyWriter sink =
+                resultWriter.prepare(call.loop().node().engine().shard(shard));
         OperationOutcome outcome = kv.incrementFloat(call.nameAt(1), call.argument(2), sink);
         if (!call.replyIfRejected(outcome)) {
             sink.finish();

@@ -262,7 +262,11 @@ final class RespStringWriteCommands {
                 flags |= RETURN_OLD;
             } else if (isSet && call.is(i, "KEEPTTL") && expiry == null) {
                 flags |= OperationFlags.KEEP_DEADLINE;
-            } else if (command == CommandKind.SET && call.is(i, "IFEQ") && hasNextArgument && expectedValueIndex == 0 && (flags & PRESENCE_FLAGS) == 0) {
+            } else if (command == CommandKind.SET
+                    && call.is(i, "IFEQ")
+                    && hasNextArgument
+                    && expectedValueIndex == 0
+                    && (flags & PRESENCE_FLAGS) == 0) {
                 expectedValueIndex = ++i;
             } else if (command == CommandKind.SET && call.is(i, "IFVERSION") && hasNextArgument) {
                 flags |= OperationFlags.IF_VERSION;

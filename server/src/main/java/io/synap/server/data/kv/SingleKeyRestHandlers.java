@@ -63,7 +63,9 @@ final class SingleKeyRestHandlers {
     private void range(CommandCall call) {
         adapter.readKey(call);
         RequestParameters arguments = call.arguments();
-        writeValue(call, replies.readRange(arguments.integer(KvFields.START), arguments.integer(KvFields.END), rangeBuffer));
+        writeValue(
+                call,
+                replies.readRange(arguments.integer(KvFields.START), arguments.integer(KvFields.END), rangeBuffer));
     }
 
     private static void writeValue(CommandCall call, @Nullable NativeByteString value) {

@@ -34,7 +34,9 @@ public final class PresenceHandlerRegistry {
         this.limits = limits;
         PresenceSubscriptionSource source = new PresenceSubscriptionSource(fanOuts, accessor);
         registry.add(PresenceDescriptors.PRESENCE_LIST, this::list)
-                .add(PresenceDescriptors.PRESENCE_JOIN, call -> call.subscriberSession().subscribe(call, source))
+                .add(
+                        PresenceDescriptors.PRESENCE_JOIN,
+                        call -> call.subscriberSession().subscribe(call, source))
                 .add(PresenceDescriptors.PRESENCE_LEAVE, UnsubscribeHandlers::leave);
     }
 
@@ -45,7 +47,8 @@ public final class PresenceHandlerRegistry {
         Bytes name = Bytes.of(room.toArray());
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.limit(arguments, limits);
-        List<PresentMember> page = fanOuts.presence().list(name, arguments.textOrNull(CommonCommandFields.CURSOR), limit);
+        List<PresentMember> page =
+                fanOuts.presence().list(name, arguments.textOrNull(CommonCommandFields.CURSOR), limit);
         @Nullable String cursor = page.size() < limit ? null : page.getLast().id();
         ResultEncoder out = ListPagination.begin(call);
         page.forEach(member -> PresenceJsonWriter.write(out, member));

@@ -188,7 +188,10 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     }
 
     private synchronized void leave(LocalRegistration registration) {
-        registrationsByRoom.computeIfPresent(registration.room, (_, registrations) -> registrations.remove(registration) && registrations.isEmpty() ? null : registrations);
+        registrationsByRoom.computeIfPresent(
+                registration.room,
+                (_, registrations) ->
+                        registrations.remove(registration) && registrations.isEmpty() ? null : registrations);
         if (joins.remove(registration.id) != null) {
             release(registration);
             add(new Interest(registration.room, registration.id), -1);
@@ -269,7 +272,8 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         } else if (id == WATCH) {
             refusedRooms.put(room, reason);
             presence.dropMirror(room);
-            List.copyOf(registrationsByRoom.getOrDefault(room, Set.of())).forEach(registration -> registration.refuse(reason));
+            List.copyOf(registrationsByRoom.getOrDefault(room, Set.of()))
+                    .forEach(registration -> registration.refuse(reason));
         }
     }
 

@@ -303,7 +303,9 @@ public final class PresenceService {
         checkRoomLimit(room);
         update(room, roomState -> roomState.watchers.add(listener));
         PresenceRelay currentRelay = relay;
-        return currentRelay == null ? watchRegistration(room, listener) : currentRelay.watch(room, watchRegistration(room, listener));
+        return currentRelay == null
+                ? watchRegistration(room, listener)
+                : currentRelay.watch(room, watchRegistration(room, listener));
     }
 
     private Registration watchRegistration(Bytes room, PresenceChangeListener listener) {

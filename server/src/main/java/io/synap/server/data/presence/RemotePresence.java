@@ -85,7 +85,8 @@ final class RemotePresence implements InterestReceiver.Interests {
             if (room == null) {
                 return true;
             }
-            lastListedMember = presence.visit(room, lastListedMember, PAGE_MEMBERS, member -> sendPresent(room, member));
+            lastListedMember =
+                    presence.visit(room, lastListedMember, PAGE_MEMBERS, member -> sendPresent(room, member));
             listedRoom = lastListedMember == null ? null : room;
         }
         return false;

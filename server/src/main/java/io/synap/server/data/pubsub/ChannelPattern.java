@@ -141,7 +141,8 @@ public final class ChannelPattern {
 
     /** Estimates the pattern's heap use in an index. */
     int heapBytes() {
-        return length() + (isExact() ? NAME_HEAP_BYTES : WILDCARD_HEAP_BYTES + wildcardPatternLevels() * LEVEL_HEAP_BYTES);
+        return length()
+                + (isExact() ? NAME_HEAP_BYTES : WILDCARD_HEAP_BYTES + wildcardPatternLevels() * LEVEL_HEAP_BYTES);
     }
 
     void writeTo(DataOutputStream out) throws IOException {

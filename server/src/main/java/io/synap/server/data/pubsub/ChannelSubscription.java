@@ -57,6 +57,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     private long lastMessageId;
     /** Whether {@link #resume} has been called. No message is sent before that. */
     private boolean resumed;
+
     private boolean closed;
 
     /** Whether the leader has refused the subscription. The client gets the error after the subscribe confirmation. */

@@ -29,9 +29,11 @@ final class ChannelSubscriptionSource {
     private final RandomGenerator random;
     private final NativeByteString scratch = new NativeByteString();
     /** The subscriptions of connections that can have several of them. */
-    private final IdentityHashMap<SubscriberSession, List<ChannelSubscription>> subscriptionsBySession = new IdentityHashMap<>();
+    private final IdentityHashMap<SubscriberSession, List<ChannelSubscription>> subscriptionsBySession =
+            new IdentityHashMap<>();
 
-    private final IdentityHashMap<ChannelSubscription, SubscriberSession> sessionBySubscription = new IdentityHashMap<>();
+    private final IdentityHashMap<ChannelSubscription, SubscriberSession> sessionBySubscription =
+            new IdentityHashMap<>();
     /** The event of the last message sent, cached so that all subscribers share its encoding. */
     private @Nullable ChannelMessageEvent lastEvent;
 
@@ -40,7 +42,8 @@ final class ChannelSubscriptionSource {
     private long bufferedBytes;
 
     /** @param topicsMax maximum number of topics of a subscription */
-    ChannelSubscriptionSource(PubSubService pubSub, SlowSubscriberLimits limits, int topicsMax, RandomGenerator random) {
+    ChannelSubscriptionSource(
+            PubSubService pubSub, SlowSubscriberLimits limits, int topicsMax, RandomGenerator random) {
         this.pubSub = pubSub;
         this.limits = limits;
         this.topicsMax = topicsMax;
@@ -91,7 +94,9 @@ final class ChannelSubscriptionSource {
         ChannelSubscription subscription = new ChannelSubscription(this, options(call), sink, call.identity());
         subscription.subscribe();
         if (session != null) {
-            subscriptionsBySession.computeIfAbsent(session, key -> new ArrayList<>(1)).add(subscription);
+            subscriptionsBySession
+                    .computeIfAbsent(session, key -> new ArrayList<>(1))
+                    .add(subscription);
             sessionBySubscription.put(subscription, session);
         }
         return subscription;

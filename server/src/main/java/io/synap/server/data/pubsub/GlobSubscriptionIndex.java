@@ -56,7 +56,8 @@ final class GlobSubscriptionIndex {
     }
 
     private void rebuildPrefixLengths() {
-        prefixLengths = lengthCounts.keySet().stream().mapToInt(Integer::intValue).toArray();
+        prefixLengths =
+                lengthCounts.keySet().stream().mapToInt(Integer::intValue).toArray();
     }
 
     /** Adds the subscribers of each glob that matches the channel to {@code matches}. */
@@ -82,7 +83,10 @@ final class GlobSubscriptionIndex {
     }
 
     private static void find(
-            ConcurrentHashMap<String, Entry> bucket, long channelAddress, int channelLength, List<PatternSubscribers> matches) {
+            ConcurrentHashMap<String, Entry> bucket,
+            long channelAddress,
+            int channelLength,
+            List<PatternSubscribers> matches) {
         for (Entry entry : bucket.values()) {
             if (entry.glob().matches(channelAddress, channelLength)) {
                 matches.add(entry.subscribers());

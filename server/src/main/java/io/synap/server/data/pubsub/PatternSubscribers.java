@@ -95,7 +95,8 @@ final class PatternSubscribers {
             return existing;
         }
         LoopPatternSubscriptions created = new LoopPatternSubscriptions();
-        @Nullable LoopPatternSubscriptions[] grown = Arrays.copyOf(byLoop, Math.max(byLoop.length, dispatcher.index() + 1));
+        @Nullable
+        LoopPatternSubscriptions[] grown = Arrays.copyOf(byLoop, Math.max(byLoop.length, dispatcher.index() + 1));
         grown[dispatcher.index()] = created;
         byLoop = grown;
         return created;

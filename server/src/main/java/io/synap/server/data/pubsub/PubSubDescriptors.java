@@ -44,7 +44,8 @@ public final class PubSubDescriptors {
     static final Field POLICY =
             string("policy", "What happens if the subscriber reads too slowly.").oneOf("disconnect", "drop-oldest");
     static final Field BUFFER = integer(
-                    "buffer", "The maximum number of messages buffered for the subscriber; at most pubsub.buffer_messages_max.")
+                    "buffer",
+                    "The maximum number of messages buffered for the subscriber; at most pubsub.buffer_messages_max.")
             .atLeast(1);
 
     // Objects, and groups of fields.

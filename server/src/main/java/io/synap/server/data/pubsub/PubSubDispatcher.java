@@ -57,7 +57,8 @@ public final class PubSubDispatcher {
     private final SubscriptionIndex subscriptionIndex;
     private final ChannelCounters counters;
     private final IdentityHashMap<PubSubSubscriber, PubSubSubscriberState> subscriberStates = new IdentityHashMap<>();
-    private final @Nullable CachedChannelSubscribers[] routes = new @Nullable CachedChannelSubscribers[ROUTE_CACHE_SIZE];
+    private final @Nullable CachedChannelSubscribers[] routes =
+            new @Nullable CachedChannelSubscribers[ROUTE_CACHE_SIZE];
     /** The index of the metric counter for each cached route. */
     private final int[] counterIndexes = new int[ROUTE_CACHE_SIZE];
 
@@ -89,6 +90,7 @@ public final class PubSubDispatcher {
 
     /** The {@link PatternSubscribers} and selected {@link PubSubSubscription}s that have missed a dropped message. */
     private final Set<Object> gaps = ConcurrentHashMap.newKeySet();
+
     private volatile boolean gapForAll;
 
     /** @param lastId the ID of the last message before the interruption */
@@ -189,8 +191,8 @@ public final class PubSubDispatcher {
             countPublished(slot);
             return 0;
         }
-        PubSubMessage message =
-                pubSub.message(channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
+        PubSubMessage message = pubSub.message(
+                channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
         return publish(message, slot);
     }
 
@@ -263,8 +265,8 @@ public final class PubSubDispatcher {
         int slot = resolveRoute(channel, channelLength, sharded);
         countPublished(slot);
         CachedChannelSubscribers channelSubscribers = routeAt(slot);
-        PubSubMessage message =
-                pubSub.message(channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
+        PubSubMessage message = pubSub.message(
+                channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
         RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, channelSubscribers);
         return new Prepared(delivery.receivers(), () -> send(delivery));
     }

@@ -83,7 +83,9 @@ public final class PubSubMessage {
                 in.readLong(),
                 in.readBoolean()
                         ? new Subject(
-                                PermissionDomain.valueOf(in.readUTF()), ShardGroupRpcCodec.readBytes(in), in.readBoolean())
+                                PermissionDomain.valueOf(in.readUTF()),
+                                ShardGroupRpcCodec.readBytes(in),
+                                in.readBoolean())
                         : null);
     }
 

@@ -70,7 +70,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
                 CompletableFuture.delayedExecutor(PublishGate.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS, Runnable::run));
     }
 
-    static void connect(PubSubService pubSub, DataNode node, Supplier<EventExecutor> currentLoop, Executor timeoutExecutor) {
+    static void connect(
+            PubSubService pubSub, DataNode node, Supplier<EventExecutor> currentLoop, Executor timeoutExecutor) {
         PubSubRelay relay = new PubSubRelay(pubSub, node, timeoutExecutor);
         pubSub.setRelay(relay);
         relay.start();
@@ -198,7 +199,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         // Ignore a late message from the former leader if this node is no longer a follower.
         if (subscribers != null && isFollowing()) {
             for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
-                dispatcher.executor()
+                dispatcher
+                        .executor()
                         .execute(() -> subscribers
                                 .subscribersOnLoop(dispatcher, interest.group())
                                 .forEach(state -> state.reportGap(PubSubSubscriber::onRefusedByLeader)));

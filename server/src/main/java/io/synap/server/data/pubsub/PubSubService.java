@@ -195,7 +195,10 @@ public final class PubSubService {
                 pattern,
                 subscriber instanceof MemberSubscriber,
                 subscribers -> new PubSubSubscription(
-                        state, subscribers, group == null ? null : subscribers.getOrCreateGroup(group), lastMessageId.get()));
+                        state,
+                        subscribers,
+                        group == null ? null : subscribers.getOrCreateGroup(group),
+                        lastMessageId.get()));
         if (created == null) {
             dispatcher.removeIfIdle(state);
             refused.increment();
@@ -311,7 +314,8 @@ public final class PubSubService {
             throw new SynapException(
                     ErrorCode.NO_PERMISSION, "only the server announces its leader to Sentinel clients");
         }
-        return new PubSubMessage(channel, payload, jsonString, headers, lastMessageId.incrementAndGet(), clock.millis(), null);
+        return new PubSubMessage(
+                channel, payload, jsonString, headers, lastMessageId.incrementAndGet(), clock.millis(), null);
     }
 
     /**
@@ -321,7 +325,8 @@ public final class PubSubService {
     public PubSubMessage serverNotification(
             byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean keyMiss) {
         PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name, keyMiss);
-        return new PubSubMessage(channel, payload, false, Map.of(), lastMessageId.incrementAndGet(), clock.millis(), subject);
+        return new PubSubMessage(
+                channel, payload, false, Map.of(), lastMessageId.incrementAndGet(), clock.millis(), subject);
     }
 
     /** Publishes a message and returns the number of receivers; a queue group counts as one. Thread-safe. */
@@ -378,7 +383,9 @@ public final class PubSubService {
     /** Sends a client's message to the other shard groups. Notifications stay in their group. */
     void forward(RoutedPubSubMessage delivery) {
         PubSubShardGroupBridge currentBridge = bridge;
-        if (currentBridge != null && currentBridge.hasOtherGroups() && !delivery.message().isServerNotification()) {
+        if (currentBridge != null
+                && currentBridge.hasOtherGroups()
+                && !delivery.message().isServerNotification()) {
             currentBridge.forward(delivery);
         }
     }

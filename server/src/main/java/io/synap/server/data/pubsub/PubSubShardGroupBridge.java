@@ -115,10 +115,11 @@ public final class PubSubShardGroupBridge {
 
     /** Enqueues a locally published message for all other shard groups. Does not block. */
     void forward(RoutedPubSubMessage delivery) {
-        ForwardedPubSubMessage message =
-                new ForwardedPubSubMessage(delivery.message(), delivery.channelSubscribers().isSharded());
+        ForwardedPubSubMessage message = new ForwardedPubSubMessage(
+                delivery.message(), delivery.channelSubscribers().isSharded());
         for (PubSubSubscription subscription : delivery.chosen()) {
-            var _ = message.claim(Objects.requireNonNull(subscription.queueGroup()).key());
+            var _ = message.claim(
+                    Objects.requireNonNull(subscription.queueGroup()).key());
         }
         for (Integer group : topology.others()) {
             outboxes.computeIfAbsent(group, this::openOutbox).offer(message);
@@ -152,10 +153,13 @@ public final class PubSubShardGroupBridge {
         for (int next = 0, count = in.readInt(); next < count; next++) {
             int index = next;
             ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextId());
-            CachedChannelSubscribers channelSubscribers = pubSub.route(forwarded.message().channel(), forwarded.isSharded());
+            CachedChannelSubscribers channelSubscribers =
+                    pubSub.route(forwarded.message().channel(), forwarded.isSharded());
             deliveries.add(RoutedPubSubMessage.of(forwarded.message(), channelSubscribers, queueGroup -> {
                 if (!hasGrants) {
-                    requested.computeIfAbsent(queueGroup.key(), _ -> new BitSet()).set(index);
+                    requested
+                            .computeIfAbsent(queueGroup.key(), _ -> new BitSet())
+                            .set(index);
                 }
                 BitSet indexes = granted.get(queueGroup.key());
                 return indexes != null && indexes.get(index);

@@ -106,7 +106,8 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     }
 
     private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> patternParser) {
-        RespPubSubSubscriber subscriber = (RespPubSubSubscriber) call.connection().pushBuffer();
+        RespPubSubSubscriber subscriber =
+                (RespPubSubSubscriber) call.connection().pushBuffer();
         for (int i = 1; i < call.count(); i++) {
             byte[] name = call.arguments().bytes(i);
             if (patternParser.apply(name).isExact()) {
@@ -141,7 +142,8 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private void unsubscribe(
             RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> patternParser) {
-        RespPubSubSubscriber subscriber = (RespPubSubSubscriber) call.connection().pushBuffer();
+        RespPubSubSubscriber subscriber =
+                (RespPubSubSubscriber) call.connection().pushBuffer();
         for (int i = 1; i < call.count(); i++) {
             call.arguments().countCopy(i);
         }

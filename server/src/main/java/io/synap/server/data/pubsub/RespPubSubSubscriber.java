@@ -102,8 +102,8 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
         if (connection.isClosing()) {
             return;
         }
-        int length =
-                encoder.encode(message, subscription.pattern(), connection.client().isResp3());
+        int length = encoder.encode(
+                message, subscription.pattern(), connection.client().isResp3());
         append(encoder.address(), length);
     }
 

@@ -10,7 +10,8 @@ import java.util.function.Predicate;
  *
  * @param chosen the member that each queue group has selected
  */
-record RoutedPubSubMessage(PubSubMessage message, CachedChannelSubscribers channelSubscribers, List<PubSubSubscription> chosen) {
+record RoutedPubSubMessage(
+        PubSubMessage message, CachedChannelSubscribers channelSubscribers, List<PubSubSubscription> chosen) {
     /** Selects the receivers of a message. */
     static RoutedPubSubMessage of(PubSubMessage message, CachedChannelSubscribers channelSubscribers) {
         return of(message, channelSubscribers, _ -> true);
@@ -35,7 +36,12 @@ record RoutedPubSubMessage(PubSubMessage message, CachedChannelSubscribers chann
     /** The same message, without the receivers outside queue groups. */
     RoutedPubSubMessage onlyQueueGroups() {
         CachedChannelSubscribers emptyRoute = new CachedChannelSubscribers(
-                channelSubscribers.channel(), channelSubscribers.isSharded(), channelSubscribers.hash(), new PatternSubscribers[0], 0, 0);
+                channelSubscribers.channel(),
+                channelSubscribers.isSharded(),
+                channelSubscribers.hash(),
+                new PatternSubscribers[0],
+                0,
+                0);
         return new RoutedPubSubMessage(message, emptyRoute, chosen);
     }
 

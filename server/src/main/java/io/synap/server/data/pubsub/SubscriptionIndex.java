@@ -41,6 +41,7 @@ final class SubscriptionIndex {
     private final Set<ChannelPattern> wildcards = ConcurrentHashMap.newKeySet();
     /** A change counter for each hash stripe of channels, which invalidates cached routes. */
     private final AtomicLongArray channelChanges = new AtomicLongArray(STRIPES);
+
     private final int subscriptionsMax;
     private volatile long patternChanges;
     private volatile long patternBytes;
@@ -67,7 +68,8 @@ final class SubscriptionIndex {
                 return null;
             }
             PatternSubscribers existing = get(pattern);
-            PatternSubscribers subscribers = existing == null ? new PatternSubscribers(pattern, nextCreationOrder++) : existing;
+            PatternSubscribers subscribers =
+                    existing == null ? new PatternSubscribers(pattern, nextCreationOrder++) : existing;
             PubSubSubscription subscription = factory.create(subscribers);
             subscribers.add(subscription);
             subscriptions++;

@@ -45,10 +45,14 @@ public final class SwitchMasterPublisher {
             return;
         }
         String previousAddress = announcedAddress;
-        announcedAddress = RedisClusterAddress.host(leader) + " " + leader.ports().resp();
-        if (!announcedAddress.equals(previousAddress) && pubSub.subscriptions(CHANNEL, false) + pubSub.patternCount() > 0) {
-            byte[] payload = String.join(" ", masterName, previousAddress, announcedAddress).getBytes(StandardCharsets.UTF_8);
-            var _ = pubSub.publish(pubSub.serverNotification(CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, false));
+        announcedAddress =
+                RedisClusterAddress.host(leader) + " " + leader.ports().resp();
+        if (!announcedAddress.equals(previousAddress)
+                && pubSub.subscriptions(CHANNEL, false) + pubSub.patternCount() > 0) {
+            byte[] payload = String.join(" ", masterName, previousAddress, announcedAddress)
+                    .getBytes(StandardCharsets.UTF_8);
+            var _ = pubSub.publish(
+                    pubSub.serverNotification(CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, false));
         }
     }
 }

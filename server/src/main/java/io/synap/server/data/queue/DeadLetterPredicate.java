@@ -54,7 +54,8 @@ record DeadLetterPredicate(@Nullable DeathReason reason, String error, long from
 
     private static String lastError(long messageAddress) {
         return new String(
-                RawMemory.toArray(QueueMessageBlock.lastError(messageAddress), QueueMessageBlock.lastErrorLength(messageAddress)),
+                RawMemory.toArray(
+                        QueueMessageBlock.lastError(messageAddress), QueueMessageBlock.lastErrorLength(messageAddress)),
                 StandardCharsets.UTF_8);
     }
 }

@@ -73,7 +73,8 @@ final class QueueAckHandlers {
             return;
         }
         long delay = delay(call);
-        adapter.queueService().beginNack(adapter.queue, delay, delay == QueueOperationCodec.RELEASE ? null : error(fields));
+        adapter.queueService()
+                .beginNack(adapter.queue, delay, delay == QueueOperationCodec.RELEASE ? null : error(fields));
         settle(call);
     }
 
@@ -138,7 +139,8 @@ final class QueueAckHandlers {
         access.begin(1L << HashSlots.shardOf(adapter.queue.address(), adapter.queue.length()));
         try {
             long remaining = adapter.queueService().leaseDeadline(adapter.queue, id) - access.now();
-            adapter.queueService().beginExtend(adapter.queue, Math.clamp(remaining, leaseMillis, QueueSetting.MILLIS_MAX));
+            adapter.queueService()
+                    .beginExtend(adapter.queue, Math.clamp(remaining, leaseMillis, QueueSetting.MILLIS_MAX));
             settle(call);
         } finally {
             access.commit();
@@ -146,7 +148,8 @@ final class QueueAckHandlers {
     }
 
     private void settle(CommandCall call) {
-        Consumer<DeliveryReceiptParser> addItem = parsed -> adapter.queueService().addDelivery(parsed.id(), parsed.delivery());
+        Consumer<DeliveryReceiptParser> addItem =
+                parsed -> adapter.queueService().addDelivery(parsed.id(), parsed.delivery());
         String batchField = call.payload().has(DeliveryFields.RECEIPTS) ? "receipts" : "ids";
         if (call.payload().has(batchField)) {
             settleAll(call, batchField, addItem);
@@ -163,7 +166,8 @@ final class QueueAckHandlers {
         call.name(1, name, names);
         addItem.accept(receipt.parse(name));
         adapter.ensureLogCapacityForOperation();
-        OperationOutcome outcome = OperationOutcomes.checked(adapter.queueService().settle());
+        OperationOutcome outcome =
+                OperationOutcomes.checked(adapter.queueService().settle());
         ErrorCode errorCode = outcome.itemError(0);
         if (errorCode != null) {
             throw new SynapException(errorCode);

@@ -68,8 +68,8 @@ public final class QueueBatchReceiver {
                 throw new SynapException(rejection);
             }
             boolean wantsMore = outcome.number() == step && messages.count() < messagesMax;
-            boolean hasCapacity =
-                    messages.payloadBytes() < replyBytes && queueService.access().hasLogSpace(STEP_LOG_BYTES);
+            boolean hasCapacity = messages.payloadBytes() < replyBytes
+                    && queueService.access().hasLogSpace(STEP_LOG_BYTES);
             if (!wantsMore || !hasCapacity) {
                 return messages.count();
             }

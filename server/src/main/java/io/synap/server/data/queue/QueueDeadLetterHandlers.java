@@ -74,8 +74,8 @@ final class QueueDeadLetterHandlers {
         long cursor = ListPagination.position(arguments.textOrNull(CommonCommandFields.CURSOR));
         // Fails with QUEUE_NOT_FOUND before any part of the response is written.
         adapter.stats();
-        QueueMessagePageWriter pageWriter =
-                new QueueMessagePageWriter(adapter, json, letterPredicate, cursor, limit, arguments.flag(QueueFields.PREVIEW));
+        QueueMessagePageWriter pageWriter = new QueueMessagePageWriter(
+                adapter, json, letterPredicate, cursor, limit, arguments.flag(QueueFields.PREVIEW));
         ListPagination.begin(call);
         call.defer(pageWriter);
     }
@@ -147,7 +147,8 @@ final class QueueDeadLetterHandlers {
     private void stopRedrive(CommandCall call) {
         adapter.readQueue(call);
         adapter.ensureLogCapacity(0);
-        OperationOutcome outcome = OperationOutcomes.checked(adapter.queueService().endRedrive(adapter.queue));
+        OperationOutcome outcome =
+                OperationOutcomes.checked(adapter.queueService().endRedrive(adapter.queue));
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 

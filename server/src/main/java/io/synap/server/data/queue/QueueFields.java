@@ -111,8 +111,8 @@ final class QueueFields {
     static final Field SUBSCRIPTION_PREFETCH = integer(
                     "prefetch", "The maximum number of unacknowledged messages of the subscription.")
             .range(1, 10_000);
-    static final Field BATCH =
-            integer("batch", "The maximum number of messages in one event; 1 by default.").range(1, 10_000);
+    static final Field BATCH = integer("batch", "The maximum number of messages in one event; 1 by default.")
+            .range(1, 10_000);
 
     // Response fields.
     private static final Field STORED_PAYLOAD =

@@ -37,7 +37,8 @@ public final class QueueHandlerRegistry {
         QueuePublishHandlers publishHandlers = new QueuePublishHandlers(adapter, commandLimits);
         QueueReceiveHandlers receiveHandlers = new QueueReceiveHandlers(adapter, commandLimits, json);
         QueueAckHandlers ackHandlers = new QueueAckHandlers(adapter, commandLimits);
-        QueueDeadLetterHandlers deadLetterHandlers = new QueueDeadLetterHandlers(adapter, ackHandlers, commandLimits, json, redriveListener);
+        QueueDeadLetterHandlers deadLetterHandlers =
+                new QueueDeadLetterHandlers(adapter, ackHandlers, commandLimits, json, redriveListener);
         adminHandlers.register(registry);
         publishHandlers.register(registry);
         receiveHandlers.register(registry);
@@ -55,6 +56,8 @@ public final class QueueHandlerRegistry {
                 QueueFields.SUBSCRIPTION_QUERY,
                 "Messages of a queue as they arrive.",
                 source::open);
-        return List.of(route, route.compatibleAlias("/queue/{queue}/ws/{consumer}", QueueFields.COMPATIBLE_SUBSCRIPTION_QUERY));
+        return List.of(
+                route,
+                route.compatibleAlias("/queue/{queue}/ws/{consumer}", QueueFields.COMPATIBLE_SUBSCRIPTION_QUERY));
     }
 }

@@ -106,7 +106,11 @@ public final class QueueMetrics implements MetricSource {
     }
 
     private static void gauge(
-            MetricFamilies families, Map<String, Totals> sums, String name, String help, ToDoubleFunction<Totals> value) {
+            MetricFamilies families,
+            Map<String, Totals> sums,
+            String name,
+            String help,
+            ToDoubleFunction<Totals> value) {
         families.gauge(
                 name,
                 help,

@@ -39,7 +39,8 @@ final class QueueSettingsJsonParser {
     private static void readCompat(JsonObjectReader fields, Map<QueueSetting, Long> changes) {
         long leaseSeconds = fields.integer(QueueFields.ACK_DEADLINE_SECS, 0);
         if (leaseSeconds != 0) {
-            QueueSettingNames.put(changes, QueueSetting.LEASE_MILLIS, "ack_deadline_secs", secondsToMillis(leaseSeconds));
+            QueueSettingNames.put(
+                    changes, QueueSetting.LEASE_MILLIS, "ack_deadline_secs", secondsToMillis(leaseSeconds));
         }
         if (fields.has(QueueFields.DEFAULT_MAX_RETRIES)) {
             QueueSettingNames.put(

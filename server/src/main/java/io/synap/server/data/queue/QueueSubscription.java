@@ -185,7 +185,8 @@ final class QueueSubscription implements SubscriptionHandle {
         }
         try {
             boolean soleConsumer = access().waiters().count(shard) == 1;
-            int messagesMax = Math.min(capacity, options.batch > 1 || !soleConsumer ? options.batch : SOLE_CONSUMER_MESSAGES_MAX);
+            int messagesMax =
+                    Math.min(capacity, options.batch > 1 || !soleConsumer ? options.batch : SOLE_CONSUMER_MESSAGES_MAX);
             if (source.receive(options, messagesMax) > 0) {
                 deliver();
             }
@@ -336,7 +337,9 @@ final class QueueSubscription implements SubscriptionHandle {
         try {
             access().tick();
             queueService.beginNack(adapter.queue.set(queue), QueueOperationCodec.LOST, null);
-            deliveries.subList(from, to).forEach(delivery -> queueService.addDelivery(delivery.id(), delivery.number()));
+            deliveries
+                    .subList(from, to)
+                    .forEach(delivery -> queueService.addDelivery(delivery.id(), delivery.number()));
             adapter.ensureLogCapacityForOperation();
             var _ = queueService.settle();
             access().endBatch();
@@ -344,7 +347,9 @@ final class QueueSubscription implements SubscriptionHandle {
             e.whenFree(sink.loop(), () -> release(deliveries, from));
             return;
         } catch (WalFullException | SynapException e) {
-            LOG.debug("{} unacknowledged messages return to the queue when their leases expire", deliveries.size() - from);
+            LOG.debug(
+                    "{} unacknowledged messages return to the queue when their leases expire",
+                    deliveries.size() - from);
             return;
         }
         EventLoopTimeSlices.scheduleNext(sink.loop(), () -> release(deliveries, to));

@@ -28,7 +28,10 @@ final class QueueSubscriptionSource {
     private final CommandMetricsRecorder.Counter receiveCounter;
 
     QueueSubscriptionSource(
-            QueueServiceAdapter adapter, QueueMessageJsonWriter json, QueueAckHandlers ackHandlers, CommandRegistry registry) {
+            QueueServiceAdapter adapter,
+            QueueMessageJsonWriter json,
+            QueueAckHandlers ackHandlers,
+            CommandRegistry registry) {
         this.adapter = adapter;
         this.json = json;
         this.ackHandlers = ackHandlers;
@@ -36,7 +39,9 @@ final class QueueSubscriptionSource {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(QueueDescriptors.SUBSCRIBE, call -> call.subscriberSession().subscribe(call, this::open))
+        registry.add(
+                        QueueDescriptors.SUBSCRIBE,
+                        call -> call.subscriberSession().subscribe(call, this::open))
                 .add(QueueDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::close);
     }
 
@@ -98,7 +103,8 @@ final class QueueSubscriptionSource {
         adapter.queueService().access().tick();
         adapter.queue.set(options.queue().toArray());
         adapter.consumer.set(options.consumer().toArray());
-        int received = adapter.receive(adapter.queue, adapter.consumer, messagesMax, options.leaseMillis(), options.noAck());
+        int received =
+                adapter.receive(adapter.queue, adapter.consumer, messagesMax, options.leaseMillis(), options.noAck());
         if (received > 0) {
             receiveCounter.record(
                     CommandMetricsRecorder.Status.OK,

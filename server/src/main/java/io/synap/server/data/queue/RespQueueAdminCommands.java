@@ -33,7 +33,8 @@ final class RespQueueAdminCommands {
         table.add(QueueDescriptors.PAUSE, call -> replyOk(call, queueService.pause(call.nameAt(1), true)));
         table.add(QueueDescriptors.RESUME, call -> replyOk(call, queueService.pause(call.nameAt(1), false)));
         table.add(
-                QueueDescriptors.LEN, call -> call.reply().integer(snapshot(call).depth()));
+                QueueDescriptors.LEN,
+                call -> call.reply().integer(snapshot(call).depth()));
         table.add(QueueDescriptors.STATS, this::stats);
         table.add(QueueDescriptors.LIST, this::list);
     }
@@ -98,7 +99,8 @@ final class RespQueueAdminCommands {
                 throw RespCommandContext.syntaxError();
             }
         }
-        List<byte[]> names = queueService.names(after, count, call.accessFilter().filter());
+        List<byte[]> names =
+                queueService.names(after, count, call.accessFilter().filter());
         call.reply().array(withInternal ? 3 : 2);
         call.reply().bulk(Objects.requireNonNullElse(QueueListCursor.next(names, count), QueueListCursor.START));
         call.reply().array(names.size());

@@ -149,8 +149,8 @@ final class RespQueueDeadLetterCommands {
             return;
         }
         filter.parse(call);
-        OperationOutcome outcome =
-                queueService.redriveMatching(call.nameAt(1), filter.reason, filter.error, 0, 0, filter.count, filter.rate);
+        OperationOutcome outcome = queueService.redriveMatching(
+                call.nameAt(1), filter.reason, filter.error, 0, 0, filter.count, filter.rate);
         RespQueueAdminCommands.replyNumber(call, outcome);
     }
 

@@ -95,7 +95,8 @@ final class RespQueueReceiveCommand {
             call.recordMiss();
             call.reply().nullArray();
         } else {
-            BlockedReceive attempt = new BlockedReceive(call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
+            BlockedReceive attempt =
+                    new BlockedReceive(call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
             List<byte[]> names = List.of(call.arguments().bytes(1));
             BlockingCommand.await(call, DataTypeStore.Kind.QUEUE, names, waitMillis, attempt);
         }

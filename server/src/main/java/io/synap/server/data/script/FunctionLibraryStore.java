@@ -45,6 +45,7 @@ public final class FunctionLibraryStore {
     private final SystemRecordService records;
     /** Counts the changes of the system records, to invalidate the cached {@link #state}. */
     private final AtomicLong changeCount = new AtomicLong();
+
     private final AtomicLong pendingBytes = new AtomicLong();
     private volatile State state = new State(-1, Map.of(), Map.of());
     private CompletionStage<?> lastChange = CompletableFuture.completedFuture(0L);
@@ -55,7 +56,8 @@ public final class FunctionLibraryStore {
     /** A function with its library. */
     public record ResolvedFunction(FunctionLibrary library, FunctionLibrary.Function function) {}
 
-    private record State(long changeCount, Map<String, FunctionLibrary> libraries, Map<String, ResolvedFunction> functions) {}
+    private record State(
+            long changeCount, Map<String, FunctionLibrary> libraries, Map<String, ResolvedFunction> functions) {}
 
     private record Head(long version, int slot, int chunkCount) {
         String chunkName(int index) {
@@ -97,7 +99,8 @@ public final class FunctionLibraryStore {
         Map<String, ResolvedFunction> byName = new HashMap<>();
         for (FunctionLibrary library : libraries.values()) {
             for (FunctionLibrary.Function function : library.functions()) {
-                if (byName.put(function.name().toLowerCase(Locale.ROOT), new ResolvedFunction(library, function)) != null) {
+                if (byName.put(function.name().toLowerCase(Locale.ROOT), new ResolvedFunction(library, function))
+                        != null) {
                     throw LuaScript.error("Function " + function.name() + " already exists");
                 }
             }
@@ -117,7 +120,8 @@ public final class FunctionLibraryStore {
         }
         pendingBytes.addAndGet(bytes + CHANGE_OVERHEAD_BYTES);
         // Ignore a failure of the previous change, which was reported to its own caller.
-        lastChange = lastChange.handle((_, _) -> change)
+        lastChange = lastChange
+                .handle((_, _) -> change)
                 .thenCompose(this::route)
                 .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes - CHANGE_OVERHEAD_BYTES));
         return lastChange;
@@ -153,8 +157,8 @@ public final class FunctionLibraryStore {
         CompletionStage<Long> done = CompletableFuture.completedFuture(0L);
         for (int i = 0; i < next.chunkCount(); i++) {
             int from = i * SystemRecordService.VALUE_BYTES_MAX;
-            Bytes chunk = Bytes.of(
-                    Arrays.copyOfRange(encoded, from, Math.min(encoded.length, from + SystemRecordService.VALUE_BYTES_MAX)));
+            Bytes chunk = Bytes.of(Arrays.copyOfRange(
+                    encoded, from, Math.min(encoded.length, from + SystemRecordService.VALUE_BYTES_MAX)));
             done = done.thenCombine(records.put(next.chunkName(i), chunk, SystemRecordService.ANY_VERSION), Long::max);
         }
         Bytes head = Bytes.of(new byte[] {(byte) next.slot(), (byte) next.chunkCount()});

@@ -241,8 +241,9 @@ final class FunctionLibrarySync {
     }
 
     private static String digest(Map<String, FunctionLibrary> sorted) {
-        String digests =
-                sorted.values().stream().map(library -> library.script().digest()).collect(Collectors.joining());
+        String digests = sorted.values().stream()
+                .map(library -> library.script().digest())
+                .collect(Collectors.joining());
         return LuaScript.sha1(StandardCharsets.US_ASCII.encode(digests));
     }
 }

@@ -35,7 +35,10 @@ final class LongRunningScript {
 
     /** Suspends the command, and takes ownership of its shard transaction. */
     LongRunningScript(
-            RespCommandContext call, LuaInterpreter interpreter, ScriptCommandExecutor commandExecutor, String function) {
+            RespCommandContext call,
+            LuaInterpreter interpreter,
+            ScriptCommandExecutor commandExecutor,
+            String function) {
         this.loop = call.loop();
         this.access = call.access();
         this.caller = call.caller();

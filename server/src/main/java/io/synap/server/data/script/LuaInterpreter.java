@@ -193,7 +193,9 @@ public final class LuaInterpreter {
      */
     public boolean run(ScriptInvocation call, ScriptCommandHost host, boolean mayYield, ScriptLimits limits) {
         Integer cachedIndex = compiledIndexes.get(call.script().digest());
-        int index = cachedIndex != null ? cachedIndex : load(call.script(), !call.function().isEmpty(), limits);
+        int index = cachedIndex != null
+                ? cachedIndex
+                : load(call.script(), !call.function().isEmpty(), limits);
         LuaVm vm = Objects.requireNonNull(currentVm);
         vm.sandbox().begin(host, call.seed());
         if (coroutine == 0) {
@@ -282,7 +284,8 @@ public final class LuaInterpreter {
         if (control.reason() == null) {
             vm.sandbox().recordCoroutineFailure(failedCoroutine);
             String location = vm.sandbox().errorLocation();
-            fail(vm.sandbox().error() + " script: " + call.name() + (location.isEmpty() ? "." : ", on @" + location + "."));
+            fail(vm.sandbox().error() + " script: " + call.name()
+                    + (location.isEmpty() ? "." : ", on @" + location + "."));
         }
     }
 
@@ -419,7 +422,8 @@ public final class LuaInterpreter {
             LuaSandbox sandbox = new LuaSandbox(frame, control);
             sandbox.install(Callbacks.BUILTIN, slot << 8, BOTTOM);
             LuaArgumentTables arguments = new LuaArgumentTables(frame, GLOBALS, COROUTINE + 1);
-            currentVm = new LuaVm(state, slot, frame, sandbox, arguments, CLEANER.register(this, closeAction(state, slot)));
+            currentVm =
+                    new LuaVm(state, slot, frame, sandbox, arguments, CLEANER.register(this, closeAction(state, slot)));
         }
         return currentVm;
     }

@@ -58,8 +58,8 @@ final class LuaJsonDecoder {
 
     private void expect(Token found, Token expected, String description) {
         if (found != expected) {
-            throw new LuaError("Expected " + description + " but found " + (found == Token.T_ERROR ? errorMessage : found)
-                    + " at character " + (tokenStart - start + 1));
+            throw new LuaError("Expected " + description + " but found "
+                    + (found == Token.T_ERROR ? errorMessage : found) + " at character " + (tokenStart - start + 1));
         }
     }
 
@@ -73,7 +73,8 @@ final class LuaJsonDecoder {
 
     private void parseTable(boolean isObject, int depth) {
         if (depth > Math.min(LuaStackFrame.DEPTH_MAX, jsonLibrary.get(LuaJsonLibrary.Option.DECODE_MAX_DEPTH))) {
-            throw new LuaError("Found too many nested data structures (" + depth + ") at character " + (position - start));
+            throw new LuaError(
+                    "Found too many nested data structures (" + depth + ") at character " + (position - start));
         }
         frame.reserve(4, "table");
         LuaCApi.pushTable(frame.state, 0, 0);

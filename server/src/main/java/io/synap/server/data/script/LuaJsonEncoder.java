@@ -93,8 +93,9 @@ final class LuaJsonEncoder {
         frame.reserve(4, "table");
         long maxIndex = frame.maxArrayIndex(table);
         long ratio = jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_RATIO);
-        boolean isSparse =
-                ratio > 0 && maxIndex > frame.entryCount() * ratio && maxIndex > jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_SAFE);
+        boolean isSparse = ratio > 0
+                && maxIndex > frame.entryCount() * ratio
+                && maxIndex > jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_SAFE);
         if (isSparse && jsonLibrary.get(LuaJsonLibrary.Option.ENCODE_SPARSE_ARRAY) == 0) {
             throw cannotSerialize(table, "excessively sparse array");
         }

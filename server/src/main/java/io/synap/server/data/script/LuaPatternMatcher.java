@@ -13,6 +13,7 @@ final class LuaPatternMatcher {
     private static final int CAPTURES_MAX = 32;
     /** With {@link #POSITION}, a special capture length: the capture is unfinished, or is a position capture. */
     private static final int OPEN = -1;
+
     private static final int POSITION = -2;
     private static final long FAILED = 0;
 
@@ -206,7 +207,9 @@ final class LuaPatternMatcher {
             throw new LuaError("invalid capture index");
         }
         int length = captureLengths[index];
-        return length >= 0 && length <= end - at && RawMemory.same(captureStarts[index], at, length) ? at + length : FAILED;
+        return length >= 0 && length <= end - at && RawMemory.same(captureStarts[index], at, length)
+                ? at + length
+                : FAILED;
     }
 
     private long matchBalanced(long from, long pair) {

@@ -155,7 +155,9 @@ final class LuaSandbox {
             case LuaCApi.TABLE ->
                 frame.field(stackIndex, LuaStringConstant.ERR) == LuaCApi.STRING ? frame.text(-1) : "ERR unknown error";
             case LuaCApi.STRING, LuaCApi.NUMBER ->
-                "ERR " + replaceSandboxLocation(frame.text(stackIndex), errorLocation.isEmpty() ? "" : errorLocation + ": ");
+                "ERR "
+                        + replaceSandboxLocation(
+                                frame.text(stackIndex), errorLocation.isEmpty() ? "" : errorLocation + ": ");
             case LuaCApi.BOOLEAN -> "ERR " + frame.isTrue(stackIndex);
             default -> "ERR " + frame.typeName(stackIndex);
         };

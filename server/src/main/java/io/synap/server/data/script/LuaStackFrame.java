@@ -42,6 +42,7 @@ final class LuaStackFrame {
     private final ScriptOutputBuffer textBuffer = new ScriptOutputBuffer();
     /** Native memory for the out parameters of the C API: a string length or a {@code lua_Debug}. */
     private final NativeBuffer scratch = new NativeBuffer(256);
+
     private final long scratchAddress = scratch.address();
     private int entryCount;
 

@@ -43,7 +43,11 @@ final class RespFunctionCommands {
         table.add(
                 ScriptDescriptors.FUNCTION,
                 new SubcommandDispatcher("FUNCTION")
-                        .add("LOAD", -3, "Store a library; with REPLACE also if it exists.", withMutationChecks(this::load))
+                        .add(
+                                "LOAD",
+                                -3,
+                                "Store a library; with REPLACE also if it exists.",
+                                withMutationChecks(this::load))
                         .add("DELETE", 3, "Remove a library.", withMutationChecks(this::delete))
                         .add("FLUSH", -2, "Remove all libraries.", withMutationChecks(this::flush))
                         .add(
@@ -66,7 +70,8 @@ final class RespFunctionCommands {
     }
 
     private void run(RespCommandContext call, boolean readOnly) {
-        FunctionLibraryStore.ResolvedFunction found = libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
+        FunctionLibraryStore.ResolvedFunction found =
+                libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
         if (found == null) {
             throw RespCommandContext.error("Function not found");
         }

@@ -77,7 +77,12 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * @param declaredSlot the hash slot of the declared keys
      * @param oneSlot whether all commands of the script must use one slot
      */
-    void begin(RespCaller scriptCaller, ScriptInvocation invocation, boolean isReadOnly, int declaredSlot, boolean oneSlot) {
+    void begin(
+            RespCaller scriptCaller,
+            ScriptInvocation invocation,
+            boolean isReadOnly,
+            int declaredSlot,
+            boolean oneSlot) {
         script = invocation.name();
         request = invocation.arguments();
         requestCopy = null;

@@ -102,7 +102,8 @@ final class ScriptResultWriter {
 
     private void writeEntries(ScriptOutputBuffer out, int table, boolean isMap, int depth) {
         var _ = frame.maxArrayIndex(table);
-        out.putHeader(resp3 ? (isMap ? '%' : '~') : '*', isMap && !resp3 ? 2L * frame.entryCount() : frame.entryCount());
+        out.putHeader(
+                resp3 ? (isMap ? '%' : '~') : '*', isMap && !resp3 ? 2L * frame.entryCount() : frame.entryCount());
         for (frame.pushNil(); frame.next(table); LuaCApi.setTop(frame.state, table + 1)) {
             LuaCApi.pushValue(frame.state, table + 1);
             writeValue(out, table + 3, depth + 1);

@@ -90,7 +90,8 @@ public final class SharedGroupService {
         }
         // A recreated group continues the delivery numbers of its predecessor, so that old receipts stay invalid. Redis
         // clients acknowledge by id, so their groups skip this and do not raise the feature level.
-        boolean continuesDeliveryNumbers = !config.equals(redisGroupConfig()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
+        boolean continuesDeliveryNumbers =
+                !config.equals(redisGroupConfig()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room),
                 name(group),

@@ -86,8 +86,9 @@ public final class StreamDescriptors {
                     "compaction", "With key, an event replaces the previous event with its key.")
             .oneOf("none", "key");
     public static final Field EPOCH = integer("epoch", "Distinguishes the room from earlier rooms with its name.");
-    public static final Field GENERATION =
-            integer("generation", "The generation of the group, which increases with each change of the members or of their partitions.");
+    public static final Field GENERATION = integer(
+            "generation",
+            "The generation of the group, which increases with each change of the members or of their partitions.");
     public static final Field PARTITION_ID = integer("partition_id", "The number of the partition, from 0.");
     public static final Field EVENT_TYPE = string("event_type", "The type of the event.");
     public static final Field TIME = string("time", "For server-sent events: start at this time.")

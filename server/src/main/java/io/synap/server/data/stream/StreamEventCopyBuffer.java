@@ -120,7 +120,8 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
             times[count] = in.readLong();
             fieldCounts[count] = in.readInt();
             byte[] fields = in.readNBytes(in.readInt());
-            RawMemory.copy(fields, 0, copies.ensure((long) usedBytes + fields.length, usedBytes) + usedBytes, fields.length);
+            RawMemory.copy(
+                    fields, 0, copies.ensure((long) usedBytes + fields.length, usedBytes) + usedBytes, fields.length);
             lengths[count] = fields.length;
             positions[count] = usedBytes;
             usedBytes += fields.length;

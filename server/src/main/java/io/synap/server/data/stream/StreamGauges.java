@@ -59,7 +59,8 @@ public final class StreamGauges implements MetricSource {
     /** The statistics of one group, or the sums of several. */
     private record GroupStats(String group, String room, long lag, long pending, long deadLetters) {
         GroupStats merge(GroupStats other) {
-            return new GroupStats(OTHER, OTHER, lag + other.lag, pending + other.pending, deadLetters + other.deadLetters);
+            return new GroupStats(
+                    OTHER, OTHER, lag + other.lag, pending + other.pending, deadLetters + other.deadLetters);
         }
     }
 
@@ -123,7 +124,8 @@ public final class StreamGauges implements MetricSource {
                 "consumer_group_pending",
                 "Events that were delivered to a group and are not acknowledged.",
                 GroupStats::pending);
-        groupGauge(families, groups, "consumer_group_dead_letters", "Dead letters of a group.", GroupStats::deadLetters);
+        groupGauge(
+                families, groups, "consumer_group_dead_letters", "Dead letters of a group.", GroupStats::deadLetters);
     }
 
     private void collectShard(Shard shard, Map<String, RoomStats> rooms, List<GroupStats> groups) {

@@ -48,7 +48,8 @@ final class CoordinatorCall {
     private final String rpcName;
     private final Request request;
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
-    private final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+    private final long deadline =
+            System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     private final Supplier<byte[]> attemptId = RpcAttempts.newRequest();
     private boolean mayHaveBegun;
 
@@ -66,7 +67,10 @@ final class CoordinatorCall {
 
     private void attempt() {
         try {
-            var _ = scatterGather.start(COORDINATOR_JOB_GROUP, _ -> scatterGather.call(ShardGroupTopology.FIRST, rpcName, nextBody()))
+            var _ = scatterGather
+                    .start(
+                            COORDINATOR_JOB_GROUP,
+                            _ -> scatterGather.call(ShardGroupTopology.FIRST, rpcName, nextBody()))
                     .whenComplete((_, failure) -> {
                         if (failure == null) {
                             result.complete(true);

@@ -80,8 +80,8 @@ public final class ExclusiveGroupService {
                 throw TopicShardLookup.invalid("there are " + actualPartitions + " partitions, not " + partitions);
             }
             batch.clear();
-            batch.add(
-                    new TopicOperation.CreateGroup(group, source, sourceName, actualPartitions, strategy, sessionTimeoutMillis));
+            batch.add(new TopicOperation.CreateGroup(
+                    group, source, sourceName, actualPartitions, strategy, sessionTimeoutMillis));
             access.batches().applyLocked(batch);
         } finally {
             access.commit();
@@ -175,7 +175,8 @@ public final class ExclusiveGroupService {
         checkOffsets(state, offsets);
         if (member.length() == 0 && !state.members().isEmpty()) {
             throw new SynapException(
-                    ErrorCode.MEMBER_NOT_FOUND, "the group has members, so a commit needs a member id and its generation");
+                    ErrorCode.MEMBER_NOT_FOUND,
+                    "the group has members, so a commit needs a member id and its generation");
         }
         return shards.execute(new TopicOperation.Commit(group, member, generation, offsets));
     }

@@ -42,7 +42,8 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         CompletableFuture<RemotePartitionStats> combined = CompletableFuture.completedFuture(NONE);
         for (Map.Entry<Integer, List<Bytes>> entry : byGroup.entrySet()) {
             combined = combined.thenCombine(
-                    groups.scatterGather().start(entry.getKey(), shards -> fetch(shards, entry.getValue(), withHistory)),
+                    groups.scatterGather()
+                            .start(entry.getKey(), shards -> fetch(shards, entry.getValue(), withHistory)),
                     RemotePartitionStats::merge);
         }
         return combined;

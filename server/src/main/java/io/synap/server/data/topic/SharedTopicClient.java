@@ -96,9 +96,9 @@ public final class SharedTopicClient {
             ScatterGather scatterGather = groups.scatterGather();
             CoordinatorCall share = new CoordinatorCall(
                     scatterGather, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
-            throw executor.suspend(
-                    scatterGather.start(CoordinatorCall.COORDINATOR_JOB_GROUP, shards -> TopicPartExecutor.exists(shards, topic))
-                            .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));
+            throw executor.suspend(scatterGather
+                    .start(CoordinatorCall.COORDINATOR_JOB_GROUP, shards -> TopicPartExecutor.exists(shards, topic))
+                    .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));
         }
     }
 

@@ -171,8 +171,8 @@ final class SharedTopicCopyStore {
         try {
             for (int i = 0; i < batch.count(); i++) {
                 accessor.awaitLogSpace(EncodedOperation.length(batch.operation(i)) + (long) OVERHEAD_BYTES);
-                ErrorCode rejection =
-                        accessor.write(batch.operation(i), ShardAccessor.noSink()).rejection();
+                ErrorCode rejection = accessor.write(batch.operation(i), ShardAccessor.noSink())
+                        .rejection();
                 if (rejection != null) {
                     throw new SynapException(rejection);
                 }
@@ -185,7 +185,8 @@ final class SharedTopicCopyStore {
 
     /** The operation that removes a topic's copy. */
     static SystemRecordOperation removal(Bytes topic) {
-        return new SystemRecordOperation.Remove(SharedTopicTable.recordNameOf(topic), SystemRecordOperation.ANY_VERSION);
+        return new SystemRecordOperation.Remove(
+                SharedTopicTable.recordNameOf(topic), SystemRecordOperation.ANY_VERSION);
     }
 
     static void writeTopics(DataOutputStream out, Collection<SharedTopic> topics) throws IOException {

@@ -120,7 +120,9 @@ final class TopicGaugeReader implements TopicGaugeSource {
         TopicService topicService = newTopicService().withRemoteStats(rooms -> RemotePartitionStats.NONE);
         Map<Bytes, SharedTopic> shared = node.groups().sharedTopics().all();
         Consumer<Bytes> report = name -> report(topicService, name, action);
-        forEachName(after -> topicService.topicNames(after, PAGE_SIZE, name -> !isActive(shared.get(Bytes.of(name)))), report);
+        forEachName(
+                after -> topicService.topicNames(after, PAGE_SIZE, name -> !isActive(shared.get(Bytes.of(name)))),
+                report);
         shared.values().stream()
                 .filter(TopicGaugeReader::isActive)
                 .map(SharedTopic::name)

@@ -69,7 +69,9 @@ final class TopicPartExecutor {
     /** Returns whether the topic exists, according to the shard group that serves its name. */
     static boolean exists(ScatterGather.Shards groups, Bytes topic) throws IOException, InterruptedException {
         byte[] name = topic.toArray();
-        return groups.query(FIND, 1L << HashSlots.shardOf(name), name).getFirst().readBoolean();
+        return groups.query(FIND, 1L << HashSlots.shardOf(name), name)
+                .getFirst()
+                .readBoolean();
     }
 
     /**
@@ -168,7 +170,9 @@ final class TopicPartExecutor {
         Set<Bytes> rooms = rooms(topic);
         applyChange(
                 topic,
-                rooms.size() + topics.consumerGroupsOf(Source.TOPIC, topic.name(), rooms).size(),
+                rooms.size()
+                        + topics.consumerGroupsOf(Source.TOPIC, topic.name(), rooms)
+                                .size(),
                 () -> {
                     if (isReplaced(topic)) {
                         return;

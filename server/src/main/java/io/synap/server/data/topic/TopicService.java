@@ -225,7 +225,8 @@ public final class TopicService {
                 case CHANGED -> {}
             }
         }
-        throw new SynapException(ErrorCode.OVERLOADED, "the consumer groups of this topic or room keep changing; retry later");
+        throw new SynapException(
+                ErrorCode.OVERLOADED, "the consumer groups of this topic or room keep changing; retry later");
     }
 
     private enum DeleteResult {
@@ -281,8 +282,9 @@ public final class TopicService {
                     "other shard groups can have committed offsets of this partition; trim it, or delete its topic");
         }
         for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
-            for (Bytes name :
-                    access.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsOf(Source.TOPIC, Set.of(topic))) {
+            for (Bytes name : access.shard(Long.numberOfTrailingZeros(remaining))
+                    .topics()
+                    .groupsOf(Source.TOPIC, Set.of(topic))) {
                 ExclusiveGroupState group = shards.lockedGroup(name);
                 if (group != null
                         && partition < group.partitions()
@@ -327,7 +329,8 @@ public final class TopicService {
         return groups;
     }
 
-    private static void addConsumerGroups(Shard shard, Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> target) {
+    private static void addConsumerGroups(
+            Shard shard, Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> target) {
         if (kind == Source.TOPIC) {
             target.addAll(shard.topics().groupsOf(Source.TOPIC, Set.of(source)));
         }
@@ -340,7 +343,8 @@ public final class TopicService {
         return TopicPartitioner.partitionOfRoom(room.toArray()) < 0
                 ? count
                 : count
-                        + consumerGroupsOf(Source.TOPIC, Bytes.of(TopicPartitioner.topicOfRoom(room.toArray())), Set.of())
+                        + consumerGroupsOf(
+                                        Source.TOPIC, Bytes.of(TopicPartitioner.topicOfRoom(room.toArray())), Set.of())
                                 .size();
     }
 

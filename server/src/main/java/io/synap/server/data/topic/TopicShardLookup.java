@@ -85,8 +85,8 @@ final class TopicShardLookup {
             }
         }
         if (!remoteIndexes.isEmpty()) {
-            RemotePartitionStats reported =
-                    remoteStatsReader.apply(remoteIndexes.stream().map(rooms::get).toList());
+            RemotePartitionStats reported = remoteStatsReader.apply(
+                    remoteIndexes.stream().map(rooms::get).toList());
             remoteIndexes.forEach(index -> result.set(index, reported.find(rooms.get(index))));
         }
         return result;

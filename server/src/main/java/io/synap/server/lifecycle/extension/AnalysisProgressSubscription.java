@@ -187,7 +187,8 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
             if (event.type().equals("event")) {
                 byte[] json =
                         ("{" + new String(event.json(), StandardCharsets.UTF_8) + "}").getBytes(StandardCharsets.UTF_8);
-                AnalysisStatusEvent.fromJson(SnakeCaseJson.read(json, JsonNode.class).path("data"))
+                AnalysisStatusEvent.fromJson(
+                                SnakeCaseJson.read(json, JsonNode.class).path("data"))
                         .ifPresent(status -> AnalysisProgressSubscription.this.send(status, event.cursor()));
             } else if (event.type().equals("gap")) {
                 sink.send(event);

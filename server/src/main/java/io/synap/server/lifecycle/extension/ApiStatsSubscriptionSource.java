@@ -33,8 +33,7 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
     private final LiveTailSubscriptionSource tails;
 
     /** Adds its command to the registry. */
-    public ApiStatsSubscriptionSource(
-            ExtensionHost host, LiveTailSubscriptionSource tails, CommandRegistry commands) {
+    public ApiStatsSubscriptionSource(ExtensionHost host, LiveTailSubscriptionSource tails, CommandRegistry commands) {
         this.host = host;
         this.tails = tails;
         commands.add(COMMAND, call -> call.subscriberSession().subscribe(call, this));
@@ -42,7 +41,8 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
 
     public SubscriptionRoute subscriptionRoute() {
         String description = "The one-minute metric windows, sent whenever they change.";
-        return SubscriptionRoute.events(COMMAND, RequestMetricCommands.METRICS + "/stream", ARGUMENTS, description, this);
+        return SubscriptionRoute.events(
+                COMMAND, RequestMetricCommands.METRICS + "/stream", ARGUMENTS, description, this);
     }
 
     @Override

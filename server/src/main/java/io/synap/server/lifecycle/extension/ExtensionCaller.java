@@ -54,7 +54,8 @@ public record ExtensionCaller(
     }
 
     static boolean may(ClientIdentity identity, Permission permission, String project) {
-        return identity.permissions().allows(PermissionDomain.LOGS, permission, project.getBytes(StandardCharsets.UTF_8));
+        return identity.permissions()
+                .allows(PermissionDomain.LOGS, permission, project.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
@@ -64,13 +65,15 @@ public record ExtensionCaller(
 
     static void require(ClientIdentity identity, Permission permission, String project) {
         if (!may(identity, permission, project)) {
-            throw EffectivePermissions.missingGrant(PermissionDomain.LOGS, permission, JsonObjectReader.shorten(project));
+            throw EffectivePermissions.missingGrant(
+                    PermissionDomain.LOGS, permission, JsonObjectReader.shorten(project));
         }
     }
 
     @Override
     public boolean mayReadRoom(String room) {
-        return identity.permissions().allows(PermissionDomain.STREAM, Permission.READ, room.getBytes(StandardCharsets.UTF_8));
+        return identity.permissions()
+                .allows(PermissionDomain.STREAM, Permission.READ, room.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
@@ -85,7 +88,8 @@ public record ExtensionCaller(
     public void requireTargetRoom(Permission permission, String room) {
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
         if (!identity.permissions().allows(PermissionDomain.STREAM, permission, name)) {
-            throw EffectivePermissions.missingGrant(PermissionDomain.STREAM, permission, JsonObjectReader.shorten(room));
+            throw EffectivePermissions.missingGrant(
+                    PermissionDomain.STREAM, permission, JsonObjectReader.shorten(room));
         }
         access.ensureWritable(Bytes.of(name));
         if (OperationRequester.isResultRoom(name)) {
@@ -95,12 +99,14 @@ public record ExtensionCaller(
 
     @Override
     public void requireReplay(String project) {
-        identity.permissions().require(PermissionDomain.REPLAY, Permission.WRITE, project.getBytes(StandardCharsets.UTF_8));
+        identity.permissions()
+                .require(PermissionDomain.REPLAY, Permission.WRITE, project.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public boolean hasQueuePermission(Permission permission, String queue) {
-        return identity.permissions().allows(PermissionDomain.QUEUE, permission, queue.getBytes(StandardCharsets.UTF_8));
+        return identity.permissions()
+                .allows(PermissionDomain.QUEUE, permission, queue.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override

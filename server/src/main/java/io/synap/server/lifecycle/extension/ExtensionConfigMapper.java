@@ -76,7 +76,8 @@ public final class ExtensionConfigMapper {
                 new AnalysisRetention(
                         config.analysesMax(),
                         Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
-                new PublicLinkSettings(publicUrl(serverConfig), config.sharing(), Duration.ofDays(config.shareDaysMax())),
+                new PublicLinkSettings(
+                        publicUrl(serverConfig), config.sharing(), Duration.ofDays(config.shareDaysMax())),
                 config.scanCommand().orElse(""),
                 config.scanIcap().orElse(""),
                 config.listenHost(),

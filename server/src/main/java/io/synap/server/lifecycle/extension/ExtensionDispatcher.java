@@ -154,7 +154,8 @@ public final class ExtensionDispatcher {
         ExtensionHeapReservation heap = host.newHeapReservation();
         // A WebSocket needs no admission, because it has flow control and runs one command at a time.
         if (command.permission() == Permission.WRITE && !call.supportsPush()) {
-            heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
+            heap.admit(heapBytes(arguments)
+                    + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
         BooleanSupplier isRevoked = call.revocationCheck();
@@ -199,7 +200,8 @@ public final class ExtensionDispatcher {
             return handler.get();
         }
         return command.waits()
-                ? sequencer.submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
+                ? sequencer
+                        .submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
                         .thenCompose(_ -> handler.get())
                 : sequencer.submit(call.clientId(), handler);
     }
@@ -213,7 +215,8 @@ public final class ExtensionDispatcher {
         boolean isPublic = command.has(RedisCommandFlag.NO_AUTH);
         // An export only reads, but its completion is reported too.
         boolean reportsCompletion = command.writes() || command.has(CommandTrait.STREAMS);
-        OperationRequester requester = reportsCompletion && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;
+        OperationRequester requester =
+                reportsCompletion && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;
         ExtensionCaller caller = new ExtensionCaller(
                 call.identity(),
                 call.clientAddress(),

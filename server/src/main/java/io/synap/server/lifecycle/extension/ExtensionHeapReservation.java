@@ -76,7 +76,9 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
     private boolean reserve(long bytes, long limit) {
         long totalBytes = counters.requestHeapBytes.addAndGet(bytes);
         reservedBytes += bytes;
-        if (totalBytes - reservedBytes <= limit / 8 || totalBytes <= limit || (reservedBytes <= SMALL_BYTES && totalBytes <= limit() + limit() / 4)) {
+        if (totalBytes - reservedBytes <= limit / 8
+                || totalBytes <= limit
+                || (reservedBytes <= SMALL_BYTES && totalBytes <= limit() + limit() / 4)) {
             return true;
         }
         release(bytes);

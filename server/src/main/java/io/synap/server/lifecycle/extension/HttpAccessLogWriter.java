@@ -58,8 +58,7 @@ final class HttpAccessLogWriter {
     /** Whether the last append has failed. Only the first of a series is logged. */
     private volatile boolean isFailing;
 
-    HttpAccessLogWriter(
-            ExtensionHost host, ApiMonitorSettings settings, RequestIngestCounters counters, Clock clock) {
+    HttpAccessLogWriter(ExtensionHost host, ApiMonitorSettings settings, RequestIngestCounters counters, Clock clock) {
         this.host = host;
         this.settings = settings;
         this.counters = counters;

@@ -87,7 +87,8 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
         return open(project, filters, true, sink);
     }
 
-    private SubscriptionHandle open(String project, ObjectNode filters, boolean isSingleProject, SubscriptionSink sink) {
+    private SubscriptionHandle open(
+            String project, ObjectNode filters, boolean isSingleProject, SubscriptionSink sink) {
         String cursor = filters.path("cursor").asText("");
         LiveTailCursor resumed = cursor.isEmpty() ? null : LiveTailCursor.parse(cursor);
         String from = filters.path("from").asText("");
@@ -128,7 +129,8 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
             String from = filters.path("from").asText("");
             if (!from.equals("first")) {
                 long now = access.toWall(access.now());
-                from = Long.toString(Set.of("", "next").contains(from) ? now : ListQuerySchema.parseMillis("from", from));
+                from = Long.toString(
+                        Set.of("", "next").contains(from) ? now : ListQuerySchema.parseMillis("from", from));
             }
             var _ = LogRecordQuery.filter(filters.without("from"));
             ClientIdentity identity = call.identity();
@@ -153,7 +155,8 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
 
         SubscriptionRoute route() {
             String description = "The lines of a LogQL query as they arrive, in Loki's message format.";
-            FieldSchema query = isProjectInPath ? LOKI_ARGUMENTS : LOKI_ARGUMENTS.and(ExtensionCommandFields.PROJECT.optional());
+            FieldSchema query =
+                    isProjectInPath ? LOKI_ARGUMENTS : LOKI_ARGUMENTS.and(ExtensionCommandFields.PROJECT.optional());
             return SubscriptionRoute.webSocket(
                     COMMAND,
                     (isProjectInPath ? ExtensionDescriptorFactory.PROJECT_PATH : "") + LokiTailRequest.PATH,

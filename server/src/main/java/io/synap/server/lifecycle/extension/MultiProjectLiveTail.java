@@ -46,8 +46,8 @@ final class MultiProjectLiveTail implements SubscriptionHandle {
         this.sink = sink;
         this.opener = opener;
         this.from = from;
-        this.poller =
-                new ExtensionSubscriptionPoller<>(host, sink, store -> listProjects(store, filter), this::openMissingTails, this::end);
+        this.poller = new ExtensionSubscriptionPoller<>(
+                host, sink, store -> listProjects(store, filter), this::openMissingTails, this::end);
     }
 
     private static ProjectListing listProjects(LogProjectStore store, Predicate<String> filter) {

@@ -28,7 +28,8 @@ public final class EventLoopHandlers {
     StreamHandlerRegistry streams;
 
     /** Adds all commands to the executor's registry. */
-    public EventLoopHandlers(CommandExecutor executor, HandlerDependencies handlerDependencies, CommandMetricsRecorder metrics) {
+    public EventLoopHandlers(
+            CommandExecutor executor, HandlerDependencies handlerDependencies, CommandMetricsRecorder metrics) {
         this.executor = executor;
         this.access = executor.access();
         this.registry = executor.registry();

@@ -112,8 +112,8 @@ public enum ServerFeature {
             ScriptDescriptors.ALL)) {
         @Override
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
-            CollectionHandlerRegistry collections =
-                    new CollectionHandlerRegistry(loop.executor, handlerDependencies.limits(), handlerDependencies.collections());
+            CollectionHandlerRegistry collections = new CollectionHandlerRegistry(
+                    loop.executor, handlerDependencies.limits(), handlerDependencies.collections());
             loop.httpHandlers.add(collections::register);
         }
 
@@ -138,8 +138,8 @@ public enum ServerFeature {
             TopicService topicService = new TopicService(loop.access, handlerDependencies.topics())
                     .acrossGroups(shared)
                     .onAppended(loop.metrics.newAppendCounter());
-            PartitionEventCodec events =
-                    new PartitionEventCodec(rooms, topicService, handlerDependencies.streams(), handlerDependencies.limits(), node.engine());
+            PartitionEventCodec events = new PartitionEventCodec(
+                    rooms, topicService, handlerDependencies.streams(), handlerDependencies.limits(), node.engine());
             TopicHandlerRegistry topics = new TopicHandlerRegistry(
                     topicService, shared, events, handlerDependencies.limits(), node.newRandom(), loop.registry);
             PresenceFanOutRegistry presence =
@@ -171,7 +171,11 @@ public enum ServerFeature {
         @Override
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             QueueHandlerRegistry queues = new QueueHandlerRegistry(
-                    loop.access, handlerDependencies.queues(), handlerDependencies.limits(), handlerDependencies.redrives(), loop.registry);
+                    loop.access,
+                    handlerDependencies.queues(),
+                    handlerDependencies.limits(),
+                    handlerDependencies.redrives(),
+                    loop.registry);
             loop.subscriptions.addAll(queues.subscriptionRoutes());
         }
 
@@ -199,8 +203,8 @@ public enum ServerFeature {
     CHANGE_FEED(ChangeFeedDescriptors.ALL) {
         @Override
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
-            ChangeFeedHandlerRegistry feed =
-                    new ChangeFeedHandlerRegistry(handlerDependencies.changes(), loop.access, handlerDependencies.limits(), loop.registry);
+            ChangeFeedHandlerRegistry feed = new ChangeFeedHandlerRegistry(
+                    handlerDependencies.changes(), loop.access, handlerDependencies.limits(), loop.registry);
             loop.subscriptions.addAll(feed.livePaths());
         }
     },
@@ -217,7 +221,8 @@ public enum ServerFeature {
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             new SubscriptionHandlers().register(loop.registry);
             RequestCancellation.register(loop.registry);
-            var _ = new ServerAdminHandlers(handlerDependencies.admin(), handlerDependencies.connectionRegistry(), loop.registry);
+            var _ = new ServerAdminHandlers(
+                    handlerDependencies.admin(), handlerDependencies.connectionRegistry(), loop.registry);
             var _ = new PerformanceHandlers(handlerDependencies.performance(), loop.registry);
             var _ = new ConnectionLoginHandler(loop.executor.accessControl().authenticator(), loop.registry);
             AccountHandlerRegistry.register(handlerDependencies.accounts(), loop.registry);
@@ -246,9 +251,10 @@ public enum ServerFeature {
                     new LiveTailSubscriptionSource(host, streams, loop.access, loop.registry);
             loop.subscriptions.addAll(tails.subscriptionRoutes());
             loop.subscriptions.add(new ApiStatsSubscriptionSource(host, tails, loop.registry).subscriptionRoute());
-            loop.subscriptions.addAll(new AnalysisSubscriptionSource(host, streams, loop.registry).subscriptionRoutes());
-            ExtensionDispatcher dispatcher =
-                    new ExtensionDispatcher(host, handlerDependencies.reports(), loop.access, handlerDependencies.limits(), loop.registry);
+            loop.subscriptions.addAll(
+                    new AnalysisSubscriptionSource(host, streams, loop.registry).subscriptionRoutes());
+            ExtensionDispatcher dispatcher = new ExtensionDispatcher(
+                    host, handlerDependencies.reports(), loop.access, handlerDependencies.limits(), loop.registry);
             loop.httpHandlers.add(routes -> new ExtensionRoutes(dispatcher).addTo(routes));
         }
     };

@@ -55,7 +55,11 @@ final class McpLogFormatters {
 
     static ObjectNode projects(JsonNode result, McpToolInput input) {
         return page(
-                "projects", PROJECT, result, input, selectFields(TOTAL, result, input).put("link", input.link("logs")));
+                "projects",
+                PROJECT,
+                result,
+                input,
+                selectFields(TOTAL, result, input).put("link", input.link("logs")));
     }
 
     /** Only makes the link absolute, because the command has already applied the token budget. */
@@ -72,7 +76,8 @@ final class McpLogFormatters {
                     (result.has("result") ? "Call" : "Wait a few seconds, then call")
                             + " log_context with this analysis.");
         }
-        return fitToBudget(output, input, "analyses", "analysis", result.path("id").asText());
+        return fitToBudget(
+                output, input, "analyses", "analysis", result.path("id").asText());
     }
 
     static ObjectNode records(JsonNode result, McpToolInput input) {
@@ -94,13 +99,22 @@ final class McpLogFormatters {
         List.of("q", "mode", "level", "source", "order")
                 .forEach(name -> parameters.addAll(List.of(name, input.text(name))));
         parameters.addAll(timeRangeParameters(input));
-        return page("records", RECORD, result, input, withConsoleLink(summary, input, "search", parameters.toArray(String[]::new)));
+        return page(
+                "records",
+                RECORD,
+                result,
+                input,
+                withConsoleLink(summary, input, "search", parameters.toArray(String[]::new)));
     }
 
     static ObjectNode patterns(JsonNode result, McpToolInput input) {
         ObjectNode summary = selectFields(TOTAL, result, input);
         return page(
-                "patterns", PATTERN, result, input, withConsoleLink(summary, input, "patterns", "search", input.text("search")));
+                "patterns",
+                PATTERN,
+                result,
+                input,
+                withConsoleLink(summary, input, "patterns", "search", input.text("search")));
     }
 
     /** Splits the explanation into sentences, so that a long explanation is paginated instead of truncated. */
@@ -138,7 +152,8 @@ final class McpLogFormatters {
                             + " the level warn and order_by first_seen_ms.");
         }
         output.set("correlations", rows(PromptFieldSelector.CORRELATION, result.path("correlations"), input));
-        return fitToBudget(output, input, "correlations", timeRangeParameters(input).toArray(String[]::new));
+        return fitToBudget(
+                output, input, "correlations", timeRangeParameters(input).toArray(String[]::new));
     }
 
     static ObjectNode suggestions(JsonNode result, McpToolInput input) {
@@ -156,7 +171,12 @@ final class McpLogFormatters {
     }
 
     static ObjectNode tickets(JsonNode result, McpToolInput input) {
-        return page("tickets", TICKET_ROW, result, input, withConsoleLink(selectFields(TOTAL, result, input), input, "tickets"));
+        return page(
+                "tickets",
+                TICKET_ROW,
+                result,
+                input,
+                withConsoleLink(selectFields(TOTAL, result, input), input, "tickets"));
     }
 
     /** Formats a ticket. Its evidence was already redacted when it was copied into the ticket. */

@@ -59,7 +59,8 @@ public final class McpLogTools {
                     .accepts(string("level", "The least severe level.").oneOf(LEVELS))
                     .accepts(string("order_by", "The greatest first. By default count.")
                             .oneOf("count", "first_seen_ms", "last_seen_ms"))
-                    .withPayloadMapper((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
+                    .withPayloadMapper(
+                            (payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
             McpLogFormatters::patterns);
     private static final McpTool TICKETS = pagedByCommand(
             projectTool(
@@ -89,7 +90,10 @@ public final class McpLogTools {
             createTicket(),
             TICKETS,
             TICKET,
-            projectTool("ticket_update", TicketDescriptors.UPDATE_TICKET, "Changes the status or the severity of a ticket.")
+            projectTool(
+                            "ticket_update",
+                            TicketDescriptors.UPDATE_TICKET,
+                            "Changes the status or the severity of a ticket.")
                     .requires("id", "From ticket_list.")
                     .accepts("status", "The ticket's status.")
                     .accepts("severity", "The ticket's severity.")
@@ -131,7 +135,9 @@ public final class McpLogTools {
                 .accepts(string("pattern_id", "Only records of this pattern."))
                 .accepts(string("trace_id", "Only records of this trace."))
                 .accepts("order", "With asc, the oldest first.");
-        return pagedByCommand(withRecordFilters(tool).withPayloadMapper((payload, _) -> payload.put("count", true)), McpLogFormatters::records);
+        return pagedByCommand(
+                withRecordFilters(tool).withPayloadMapper((payload, _) -> payload.put("count", true)),
+                McpLogFormatters::records);
     }
 
     private static McpTool explain() {
@@ -148,7 +154,8 @@ public final class McpLogTools {
                                 "With auto, the project's AI provider answers, which costs money. By default off: rules"
                                         + " answer.")
                         .oneOf("off", "auto"))
-                .withPayloadMapper((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
+                .withPayloadMapper(
+                        (payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
                 .withHints(OPEN_WORLD);
         return pagedByFormatter(tool, McpLogFormatters::explanation);
     }
@@ -206,8 +213,9 @@ public final class McpLogTools {
     /** Adds pagination to a tool whose command has its own cursors. */
     private static McpTool pagedByCommand(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> formatter) {
         return tool.accepts(string("cursor", CURSOR_DESCRIPTION))
-                .withPayloadMapper((payload, input) -> payload.put("limit", input.tier().rowsMax())
-                        .put(ExtensionCommandFields.ROW_CURSORS.name(), true))
+                .withPayloadMapper(
+                        (payload, input) -> payload.put("limit", input.tier().rowsMax())
+                                .put(ExtensionCommandFields.ROW_CURSORS.name(), true))
                 .withFormatter(formatter);
     }
 

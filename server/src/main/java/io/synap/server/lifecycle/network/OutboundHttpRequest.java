@@ -166,8 +166,8 @@ final class OutboundHttpRequest {
 
     private void finish(HttpClientResponse response, boolean hasMore) {
         if (!result.isDone()) {
-            result.complete(
-                    new Response(response.statusCode(), headers(response), ByteBuffer.wrap(body.toByteArray()), hasMore));
+            result.complete(new Response(
+                    response.statusCode(), headers(response), ByteBuffer.wrap(body.toByteArray()), hasMore));
         }
     }
 }

@@ -39,7 +39,8 @@ final class TcpLogListener implements LogSourceTransport.Port {
     private final AtomicLong refused = new AtomicLong();
     private final Thread acceptor;
 
-    TcpLogListener(InetSocketAddress address, ConnectionLimiter limit, Consumer<InputStream> receiver) throws IOException {
+    TcpLogListener(InetSocketAddress address, ConnectionLimiter limit, Consumer<InputStream> receiver)
+            throws IOException {
         this.limit = limit;
         this.receiver = receiver;
         try {

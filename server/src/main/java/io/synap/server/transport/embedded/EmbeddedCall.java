@@ -66,7 +66,9 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         return requested.encoded().length == 0
                 ? DurabilityRequirement.DEFAULT
                 : new DurabilityRequirement(
-                        requested.isDisk(), requested.replicas(), requested.timeout().toMillis());
+                        requested.isDisk(),
+                        requested.replicas(),
+                        requested.timeout().toMillis());
     }
 
     EmbeddedTransport transport() {

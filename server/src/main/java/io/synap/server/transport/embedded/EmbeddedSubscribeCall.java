@@ -12,7 +12,10 @@ final class EmbeddedSubscribeCall extends EmbeddedCall {
     private final EmbeddedSubscription subscription;
 
     EmbeddedSubscribeCall(
-            EmbeddedTransport transport, Call<Value> call, JsonObjectReader payload, EmbeddedSubscription subscription) {
+            EmbeddedTransport transport,
+            Call<Value> call,
+            JsonObjectReader payload,
+            EmbeddedSubscription subscription) {
         super(transport, call, payload);
         this.call = call;
         this.subscription = subscription;

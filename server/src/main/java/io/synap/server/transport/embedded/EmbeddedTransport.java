@@ -124,7 +124,8 @@ final class EmbeddedTransport implements Transport {
 
     @Override
     public Feed open(Feed.Request request, Feed.Listener listener) {
-        EmbeddedSubscription subscription = new EmbeddedSubscription(this, "c" + subscriptionCounter.incrementAndGet(), listener);
+        EmbeddedSubscription subscription =
+                new EmbeddedSubscription(this, "c" + subscriptionCounter.incrementAndGet(), listener);
         Arguments arguments = request.arguments()
                 .copy()
                 .text("subscription", subscription.name())

@@ -189,7 +189,8 @@ final class HttpAuthenticator {
         }
         if (token != null && token.chars().filter(c -> c == '.').count() != 2) {
             throw new SynapException(
-                    ErrorCode.WRONG_CREDENTIALS, "only a token is accepted here; send a key in the header Authorization");
+                    ErrorCode.WRONG_CREDENTIALS,
+                    "only a token is accepted here; send a key in the header Authorization");
         }
         return token;
     }

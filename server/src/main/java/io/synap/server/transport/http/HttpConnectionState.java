@@ -84,7 +84,8 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
             boolean refused,
             long now,
             ClientIdentity guest) {
-        this.authState = new ConnectionAuthState(guest, connection.remoteAddress().hostAddress());
+        this.authState =
+                new ConnectionAuthState(guest, connection.remoteAddress().hostAddress());
         this.loop = loop;
         this.id = id;
         this.openedNanos = now;

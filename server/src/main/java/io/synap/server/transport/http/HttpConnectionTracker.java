@@ -59,7 +59,13 @@ final class HttpConnectionTracker {
         metrics.connectionOpened();
         boolean http2 = connection.protocolVersion() == HttpVersion.HTTP_2;
         HttpConnectionState state = new HttpConnectionState(
-                loop, connectionRegistry.nextId(), connection, proxies, excess > 0, System.nanoTime(), authenticator.guest());
+                loop,
+                connectionRegistry.nextId(),
+                connection,
+                proxies,
+                excess > 0,
+                System.nanoTime(),
+                authenticator.guest());
         if (http2) {
             state = new Http2Connection(state, authenticator.guest());
         }

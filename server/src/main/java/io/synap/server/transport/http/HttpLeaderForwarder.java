@@ -86,7 +86,8 @@ final class HttpLeaderForwarder {
     /** Created when first needed. */
     private @Nullable HttpClient client;
 
-    HttpLeaderForwarder(Vertx vertx, LeaderRouter router, PeerTls tls, int connectionsMax, HttpResponseWriter responseWriter) {
+    HttpLeaderForwarder(
+            Vertx vertx, LeaderRouter router, PeerTls tls, int connectionsMax, HttpResponseWriter responseWriter) {
         this.vertx = vertx;
         this.router = router;
         this.tls = tls;

@@ -68,7 +68,8 @@ public final class HttpMetrics implements RequestMetricSource {
     public long faults() {
         return routes.entrySet().stream()
                 .filter(entry -> !entry.getKey().path().endsWith("/ready"))
-                .mapToLong(entry -> entry.getValue().count(503) + entry.getValue().count(504))
+                .mapToLong(
+                        entry -> entry.getValue().count(503) + entry.getValue().count(504))
                 .sum();
     }
 

@@ -89,8 +89,8 @@ final class HttpRequestDispatcher {
         this.node = loop.node();
         this.executor = loop.executor();
         this.routing = new HttpMemberRouting(node);
-        this.forwarder =
-                new HttpLeaderForwarder(vertx, loop.groups().router(), setup.peers(), limits.connectionsMax(), responseWriter);
+        this.forwarder = new HttpLeaderForwarder(
+                vertx, loop.groups().router(), setup.peers(), limits.connectionsMax(), responseWriter);
         this.authenticator = new HttpAuthenticator(commands.accessControl().authenticator(), node, loop.executor());
     }
 
@@ -144,14 +144,17 @@ final class HttpRequestDispatcher {
         try {
             if (authFailure != null && !node.isNonLeaderMember()) {
                 // Sets the CORS origin, so that an allowed page can read the error.
-                exchange.origin = exchange.header(HeaderNames.ORIGIN) == null ? null : checkOrigin(exchange, false, false);
+                exchange.origin =
+                        exchange.header(HeaderNames.ORIGIN) == null ? null : checkOrigin(exchange, false, false);
                 refuse(exchange, authFailure);
             } else if (!admit(exchange, exchange.request().method())) {
                 responseWriter.send(exchange);
             } else if (isForLeader(exchange)) {
                 if (routing.servesLocally(exchange)) {
                     executeAfterFence(exchange);
-                } else if (authFailure == null && routing.buffersBody(exchange) && !exchange.connection.isFromMember()) {
+                } else if (authFailure == null
+                        && routing.buffersBody(exchange)
+                        && !exchange.connection.isFromMember()) {
                     // It is routed again when its body has arrived.
                     execute(exchange);
                 } else {
@@ -269,13 +272,16 @@ final class HttpRequestDispatcher {
             closeWhenSent(exchange);
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "Transfer-Encoding may be chunked only");
         }
-        HttpRouter.Entry upgradeEntry = isUpgrade(exchange, method) ? upgradeRoutes.find(HttpMethod.GET, exchange) : null;
+        HttpRouter.Entry upgradeEntry =
+                isUpgrade(exchange, method) ? upgradeRoutes.find(HttpMethod.GET, exchange) : null;
         boolean isHead = method.equals(HttpMethod.HEAD);
         boolean isRead = isHead || method.equals(HttpMethod.GET);
-        HttpRouter.Entry entry = upgradeEntry != null ? upgradeEntry : routes.find(isHead ? HttpMethod.GET : method, exchange);
+        HttpRouter.Entry entry =
+                upgradeEntry != null ? upgradeEntry : routes.find(isHead ? HttpMethod.GET : method, exchange);
         // A WebSocket is opened with GET but can write, so it counts as a write for the origin check.
-        boolean isWrite =
-                upgradeEntry != null || !isRead || (entry != null && entry.route().isMutating());
+        boolean isWrite = upgradeEntry != null
+                || !isRead
+                || (entry != null && entry.route().isMutating());
         exchange.origin = checkOrigin(exchange, entry != null && entry.route().isPublic(), isWrite);
         if (exchange.origin != null && handlePreflight(exchange, method)) {
             return false;

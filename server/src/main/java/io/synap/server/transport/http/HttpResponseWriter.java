@@ -338,7 +338,8 @@ final class HttpResponseWriter {
             headers.set(HeaderNames.RATE_LIMIT, limiter.stateHeader(exchange.requestClass()));
             if (exchange.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
                 // Another limit can have refused the request, with a longer wait.
-                long existingSeconds = Long.parseLong(Objects.requireNonNullElse(headers.get(HeaderNames.RETRY_AFTER), "0"));
+                long existingSeconds =
+                        Long.parseLong(Objects.requireNonNullElse(headers.get(HeaderNames.RETRY_AFTER), "0"));
                 headers.set(HeaderNames.RETRY_AFTER, Long.toString(Math.max(existingSeconds, limiter.retrySeconds())));
             }
         }

@@ -64,10 +64,13 @@ final class HttpVerticle extends VerticleBase {
                 setup.metrics(),
                 new Http1ResponseEncoder.Shared(timers));
         LeaderRouter leaderRouter = new LeaderRouter(services.node(), vertx, context);
-        ShardGroupConnector groups = new ShardGroupConnector(vertx, leaderRouter, setup.peers(), limits.connectionsMax());
+        ShardGroupConnector groups =
+                new ShardGroupConnector(vertx, leaderRouter, setup.peers(), limits.connectionsMax());
         SubscriptionTransport.Loop transportLoop =
                 new SubscriptionTransport.Loop(vertx, timers, loop, services.node(), commands, groups);
-        transports = setup.subscriptionTransports().stream().map(factory -> factory.create(transportLoop)).toList();
+        transports = setup.subscriptionTransports().stream()
+                .map(factory -> factory.create(transportLoop))
+                .toList();
         List<HttpRoute> routes = routeBinder.all();
         List<HttpRoute> upgrades = new ArrayList<>();
         for (SubscriptionTransport transport : transports) {
@@ -103,7 +106,8 @@ final class HttpVerticle extends VerticleBase {
     private Future<HttpServer> listen(HttpServer server, int listenPort) {
         return server.listen(listenPort, setup.host())
                 .onSuccess(_ -> setup.tls()
-                        .registerForReload((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force)));
+                        .registerForReload(
+                                (changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force)));
     }
 
     /**
@@ -164,7 +168,8 @@ final class HttpVerticle extends VerticleBase {
     @Override
     public Future<?> stop() {
         if (stopped == null) {
-            stopped = Future.join(transports.stream().map(SubscriptionTransport::stop).toList());
+            stopped = Future.join(
+                    transports.stream().map(SubscriptionTransport::stop).toList());
         }
         return stopped;
     }

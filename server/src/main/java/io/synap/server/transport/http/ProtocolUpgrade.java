@@ -130,7 +130,8 @@ public final class ProtocolUpgrade {
      * Sends the handshake response and removes all other handlers except TLS, so that the given handler receives all
      * further data.
      */
-    public void complete(HttpServerExchange exchange, ChannelHandler handler, byte[] handshakeResponse, ClientListEntry listEntry) {
+    public void complete(
+            HttpServerExchange exchange, ChannelHandler handler, byte[] handshakeResponse, ClientListEntry listEntry) {
         ChannelPipeline pipeline = pipeline(exchange);
         List<ChannelHandler> others = new ArrayList<>(pipeline.toMap().values());
         others.remove(handler);

@@ -130,7 +130,10 @@ public final class ResponseBodyStream extends OutputStream {
         if (exchange.streamedBytes < 0) {
             setHeaders.run();
         }
-        var _ = exchange.dispatcher.responseWriter().sendChunk(exchange, next).onComplete(result -> onSent(result.succeeded()));
+        var _ = exchange.dispatcher
+                .responseWriter()
+                .sendChunk(exchange, next)
+                .onComplete(result -> onSent(result.succeeded()));
     }
 
     private void onSent(boolean hasSucceeded) {

@@ -78,7 +78,9 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
         }
         exchange.out().clear();
         exchange.detach();
-        vertx.executeBlocking(() -> reservedBytes == 0 ? rewrite(result) : rewriteLarge(result), reservedBytes > PARALLEL_BYTES_MAX)
+        vertx.executeBlocking(
+                        () -> reservedBytes == 0 ? rewrite(result) : rewriteLarge(result),
+                        reservedBytes > PARALLEL_BYTES_MAX)
                 .onComplete(body -> {
                     MEMORY.release(reservedBytes);
                     if (body.succeeded()) {

@@ -37,8 +37,8 @@ final class WriteRequestHeaders {
         parameters = withHeader(parameters, DurabilityRequirement.DISK, exchange.header(HeaderNames.DURABILITY));
         parameters = withHeader(parameters, DurabilityRequirement.REPLICAS, exchange.header(HeaderNames.REPLICAS));
         return parameters.has(DurabilityRequirement.REPLICAS)
-                ? DurabilityRequirement.of(
-                        withHeader(parameters, DurabilityRequirement.TIMEOUT, exchange.header(HeaderNames.REPLICAS_TIMEOUT)))
+                ? DurabilityRequirement.of(withHeader(
+                        parameters, DurabilityRequirement.TIMEOUT, exchange.header(HeaderNames.REPLICAS_TIMEOUT)))
                 : DurabilityRequirement.of(parameters);
     }
 

@@ -95,7 +95,9 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
         requireHeader("Mcp-Method", headers.apply("Mcp-Method"), method);
         if (method.equals("tools/call") || method.equals("resources/read")) {
             requireHeader(
-                    "Mcp-Name", decodeHeader(headers.apply("Mcp-Name")), text(method.equals("tools/call") ? "name" : "uri"));
+                    "Mcp-Name",
+                    decodeHeader(headers.apply("Mcp-Name")),
+                    text(method.equals("tools/call") ? "name" : "uri"));
         }
     }
 

@@ -70,8 +70,8 @@ final class McpDataFormatters {
     /** Formats a key, message or event with its value. The value gets at least a third of the budget. */
     static ObjectNode value(JsonNode result, String field, McpToolInput input, String continuationHint) {
         McpValueChunk chunk = new McpValueChunk((ObjectNode) result, field, input);
-        ObjectNode metadata =
-                input.fitToBudget(selectFields(result, input.tier()), input.tier().tokensMax() / 2);
+        ObjectNode metadata = input.fitToBudget(
+                selectFields(result, input.tier()), input.tier().tokensMax() / 2);
         return chunk.addTo(metadata.put("link", link(input)), input.tier(), continuationHint);
     }
 
@@ -85,8 +85,7 @@ final class McpDataFormatters {
         ObjectNode json = page.json();
         if (!page.isWhole()) {
             return json.put(
-                    "more",
-                    "Repeat the call with limit " + page.rows() + " to get a cursor, or with a higher tier.");
+                    "more", "Repeat the call with limit " + page.rows() + " to get a cursor, or with a higher tier.");
         }
         return cursor.isTextual()
                 ? json.put("cursor", cursor.asText()).put("more", "Repeat the call with this cursor for the rest.")
@@ -114,9 +113,7 @@ final class McpDataFormatters {
         }
         String next = result.at(page.isWhole() ? "/metadata/next_offset" : "/data/" + page.rows() + "/offset")
                 .asText();
-        return page.json()
-                .put("next_from", next)
-                .put("more", "Repeat the call with from " + next + " for the rest.");
+        return page.json().put("next_from", next).put("more", "Repeat the call with from " + next + " for the rest.");
     }
 
     private static TokenBudget fitPage(String name, JsonNode rows, String cursor, McpToolInput input) {

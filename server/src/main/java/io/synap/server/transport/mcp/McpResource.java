@@ -45,7 +45,8 @@ public record McpResource(String template, String name, String description, McpT
         }
         for (int i = 0; i < templateSegments.length; i++) {
             if (templateSegments[i].startsWith("{")) {
-                arguments.put(templateSegments[i].substring(1, templateSegments[i].length() - 1), decode(uriSegments[i]));
+                arguments.put(
+                        templateSegments[i].substring(1, templateSegments[i].length() - 1), decode(uriSegments[i]));
             } else if (!templateSegments[i].equals(uriSegments[i])) {
                 return null;
             }

@@ -104,7 +104,9 @@ public final class McpRoutes implements SubscriptionTransport {
             } else if (request.method().equals("resources/read")) {
                 readResource(exchange, request, offered);
             } else {
-                exchange.out().raw(request.response(handleMetadataRequest(request, offered.and(tool -> mayUse(exchange, tool)))));
+                exchange.out()
+                        .raw(request.response(
+                                handleMetadataRequest(request, offered.and(tool -> mayUse(exchange, tool)))));
             }
         } catch (JsonRpcException e) {
             exchange.status(e.status())
@@ -147,7 +149,8 @@ public final class McpRoutes implements SubscriptionTransport {
         return switch (request.method()) {
             case "server/discover" ->
                 request.cacheable(
-                        serverDescription().putPOJO("supportedVersions", JsonRpcRequest.REVISIONS), LISTS_CACHED_MILLIS);
+                        serverDescription().putPOJO("supportedVersions", JsonRpcRequest.REVISIONS),
+                        LISTS_CACHED_MILLIS);
             case "tools/list" ->
                 list(
                         request,
@@ -224,7 +227,8 @@ public final class McpRoutes implements SubscriptionTransport {
         for (McpResource resource : settings.catalogue().get().resources()) {
             ObjectNode arguments = offered.test(resource.tool()) ? resource.arguments(uri) : null;
             if (arguments != null) {
-                new McpToolCall(exchange, request, resource.tool(), metrics, settings).start(loop.commands(), arguments);
+                new McpToolCall(exchange, request, resource.tool(), metrics, settings)
+                        .start(loop.commands(), arguments);
                 return;
             }
         }

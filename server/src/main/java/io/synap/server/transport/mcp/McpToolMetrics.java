@@ -30,11 +30,15 @@ public final class McpToolMetrics implements MetricSource {
                 "mcp_tool_calls_total",
                 "Calls of MCP tools, and reads of their resources.",
                 points -> sums.forEach((labels, counters) -> points.add(
-                        counters.calls().sum(), "tool", labels.tool(), "status", labels.failed() ? "error" : "success")));
+                        counters.calls().sum(),
+                        "tool",
+                        labels.tool(),
+                        "status",
+                        labels.failed() ? "error" : "success")));
         families.counter(
                 "mcp_tool_tokens_total",
                 "Estimated tokens in the results of MCP tools.",
-                points -> sums.forEach(
-                        (labels, counters) -> points.add(counters.tokens().sum(), "tool", labels.tool(), "tier", labels.tier())));
+                points -> sums.forEach((labels, counters) ->
+                        points.add(counters.tokens().sum(), "tool", labels.tool(), "tier", labels.tier())));
     }
 }

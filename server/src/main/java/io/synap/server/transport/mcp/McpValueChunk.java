@@ -69,7 +69,9 @@ final class McpValueChunk {
         int high = bytes.length;
         // Tries the whole value first: it needs no continuation hint, so it can fit although a shorter chunk does not.
         for (int count = high; low < high; count = (low + high + 1) / 2) {
-            if (LlmTokenEstimator.count(withChunk(result, count, isText, continuationHint).toString()) < tier.tokensMax()) {
+            if (LlmTokenEstimator.count(
+                            withChunk(result, count, isText, continuationHint).toString())
+                    < tier.tokensMax()) {
                 low = count;
             } else {
                 high = count - 1;
@@ -100,7 +102,9 @@ final class McpValueChunk {
         int next = start + (isText ? part.position() : count);
         if (next < totalLength) {
             json.put("next_offset", next)
-                    .put("more", "The " + field + " is cut. " + continuationHint + " offset " + next + " for the rest.");
+                    .put(
+                            "more",
+                            "The " + field + " is cut. " + continuationHint + " offset " + next + " for the rest.");
         }
         return json;
     }

@@ -35,7 +35,8 @@ public final class AtomicCommandExecutor {
      * The writes that a script may still execute after one of its reads has failed, so that it can restore elements
      * that it has removed.
      */
-    private static final Set<String> COMPENSATING_WRITES = Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
+    private static final Set<String> COMPENSATING_WRITES =
+            Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
 
     private static final int RETAINED_BYTES_MAX = 64 * 1024;
 
@@ -203,7 +204,8 @@ public final class AtomicCommandExecutor {
                 throw e;
             }
             if (e.code() == ErrorCode.NO_PERMISSION) {
-                client.identity().auditRefusal(command.lowerName(), client.authState().host(), e);
+                client.identity()
+                        .auditRefusal(command.lowerName(), client.authState().host(), e);
                 if (caller instanceof RespConnection connection) {
                     boolean inScript = depth > 1 || client.transaction() == null;
                     loop.shared().aclLog().recordRefusal(connection, call.name(), inScript, e);
@@ -250,14 +252,18 @@ public final class AtomicCommandExecutor {
 
     /** Whether a command can change something that is not in a shard, such as its connection. */
     static boolean hasOtherEffects(CommandSpec spec) {
-        return !spec.keys().hasKeys() && !spec.has(RedisCommandFlag.READONLY) && !WITHOUT_SHARDS.contains(spec.redisName());
+        return !spec.keys().hasKeys()
+                && !spec.has(RedisCommandFlag.READONLY)
+                && !WITHOUT_SHARDS.contains(spec.redisName());
     }
 
     private void handle(RespCommandContext call, RespCommandEntry command) {
         if (!command.acceptsArgumentCount(call.count())) {
             throw call.arityError();
         }
-        loop.shared().accessControl().recheckPermissions(command.spec(), call.caller().client());
+        loop.shared()
+                .accessControl()
+                .recheckPermissions(command.spec(), call.caller().client());
         if (command.writes()) {
             access.ensureServing();
             access.ensureTransactionCapacity(command.spec().has(RedisCommandFlag.DENYOOM));

@@ -73,7 +73,8 @@ public final class BlockingCommand {
         };
         int database = kind == DataTypeStore.Kind.QUEUE ? -1 : access.database();
         int retainedBytes = request == null ? 0 : request.length;
-        this.waiter = access.waiters().add(kind, access.database(), sorted, names, retainedBytes, eventLoop, this::wake);
+        this.waiter =
+                access.waiters().add(kind, access.database(), sorted, names, retainedBytes, eventLoop, this::wake);
         this.awaited = names.stream()
                 .map(name -> new SuspendedCommand.AwaitedResource(database, Bytes.of(name)))
                 .toList();

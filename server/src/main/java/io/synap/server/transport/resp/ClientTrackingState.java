@@ -135,7 +135,8 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
         byte[] key = name.toArray();
         for (byte[] prefix : options.prefixes) {
-            if (Bytes.startsWith(key, prefix) && mayRead(owner.client().identity().permissions(), key, isRoom)) {
+            if (Bytes.startsWith(key, prefix)
+                    && mayRead(owner.client().identity().permissions(), key, isRoom)) {
                 sendInvalidation(owner, name, Bytes.of(prefix));
             }
         }

@@ -76,10 +76,13 @@ final class ConnectionTimeoutSweeper {
             boolean isWaiting = isListening || (connection.blockReasons().isBlocked() && !connection.isClosing());
             RespClusterRoute route = connection.route();
             // The member that relays a connection knows whether its client is idle.
-            boolean isRelayedOrForwarding = route.isRelayed() || route.isForwarding() || route.hasUpstreamFlag(RelayCheckpoint.LISTENING);
-            boolean idleTimedOut = idleTimeoutMillis > 0 && inactiveMillis > idleTimeoutMillis && !isWaiting && !isRelayedOrForwarding;
+            boolean isRelayedOrForwarding =
+                    route.isRelayed() || route.isForwarding() || route.hasUpstreamFlag(RelayCheckpoint.LISTENING);
+            boolean idleTimedOut =
+                    idleTimeoutMillis > 0 && inactiveMillis > idleTimeoutMillis && !isWaiting && !isRelayedOrForwarding;
             boolean waitsWithoutLeader = cutOff
-                    && (connection.client().isSubscriber() || connection.blockReasons().awaitsOtherClients());
+                    && (connection.client().isSubscriber()
+                            || connection.blockReasons().awaitsOtherClients());
             boolean closeTimedOut = connection.isClosing() && inactiveMillis > CLOSING_MILLIS_MAX;
             // Called unconditionally, because the call consumes the change.
             boolean permissionsChanged = connection.client().authState().pollPermissionsChanged();

@@ -42,6 +42,7 @@ final class FastPath {
 
     /** The length of the array header and the command name of a GET or SET. */
     private static final int PREFIX_BYTES = 13;
+
     private static final int REQUEST_BYTES_MIN = PREFIX_BYTES + 8;
     private static final long SET_HEADER = CaseInsensitiveNameTable.packWord("*3\r\n$3\r\n", 0);
     private static final long GET_HEADER = CaseInsensitiveNameTable.packWord("*2\r\n$3\r\n", 0);
@@ -170,7 +171,9 @@ final class FastPath {
 
     private long prefetchKeys(long start, long end) {
         long position = start;
-        for (int requests = 0; requests < CpuCachePrefetcher.KEYS_MAX && end - position >= REQUEST_BYTES_MIN; requests++) {
+        for (int requests = 0;
+                requests < CpuCachePrefetcher.KEYS_MAX && end - position >= REQUEST_BYTES_MIN;
+                requests++) {
             long next = addPrefetchKey(position, end);
             if (next == 0) {
                 break;
@@ -211,7 +214,9 @@ final class FastPath {
         }
         KeySpec keys = command.spec().keys();
         int key = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
-        return key == 0 || key >= count ? 0 : addPrefetchKey(arguments, end, count - 1, key - 1, command.memberIndex() - 1);
+        return key == 0 || key >= count
+                ? 0
+                : addPrefetchKey(arguments, end, count - 1, key - 1, command.memberIndex() - 1);
     }
 
     /**
@@ -369,7 +374,8 @@ final class FastPath {
             return NOT_FAST;
         }
         if (access.isReservedRoom(room, roomLength)
-                || (!canAppendToAllRooms && !permissions.allows(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
+                || (!canAppendToAllRooms
+                        && !permissions.allows(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
             return NOT_FAST;
         }
         access.beginCommand();
@@ -388,7 +394,8 @@ final class FastPath {
             // Nothing has changed: the general path creates the room or replies with the error.
             return NOT_FAST;
         }
-        reply.advanceTo(StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdNumber));
+        reply.advanceTo(
+                StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdNumber));
         metrics.setResourceName(room, roomLength);
         metrics.recordSuccess(XADD_INDEX);
         counters.calls[XADD_INDEX]++;

@@ -1,10 +1,10 @@
 package io.synap.server.transport.resp;
 
-import io.synap.server.core.dispatch.UnexecutedCommandException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.dispatch.UnexecutedCommandException;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.limit.RequestHeapBudget;
@@ -290,7 +290,8 @@ final class InProcessRespCall implements RespCaller {
         if (isRepeatable && cause instanceof SynapException refusal) {
             result.completeExceptionally(new UnexecutedCommandException(refusal));
         } else {
-            result.completeExceptionally(cause instanceof RuntimeException runtimeException ? translateError(runtimeException) : cause);
+            result.completeExceptionally(
+                    cause instanceof RuntimeException runtimeException ? translateError(runtimeException) : cause);
         }
     }
 }

@@ -40,9 +40,12 @@ final class InProcessRespExecutor implements RedisCommandBridge {
 
     @Override
     public CompletableFuture<byte[]> execute(
-            List<byte[]> arguments, AccessControl.Client client, ConnectionState connection, Consumer<byte[]> replyReservation) {
-        RespClientState state =
-                new RespClientState(client.clientId(), client.authState().host() + ":0", "", loop.now(), client.identity());
+            List<byte[]> arguments,
+            AccessControl.Client client,
+            ConnectionState connection,
+            Consumer<byte[]> replyReservation) {
+        RespClientState state = new RespClientState(
+                client.clientId(), client.authState().host() + ":0", "", loop.now(), client.identity());
         state.resp3(connection.resp3());
         state.select(connection.database());
         return new InProcessRespCall(this, loop, state, arguments, replyReservation).start();

@@ -136,7 +136,8 @@ public final class MultiExecTransaction {
                 : 0;
         publishes |= command.publishes();
         long commandShards = call.loop().atomicExecutor().shardsOf(spec, arguments);
-        usesAllShards |= hasUndeclaredKeys || (commandShards != 0 && !spec.keys().hasKeys());
+        usesAllShards |=
+                hasUndeclaredKeys || (commandShards != 0 && !spec.keys().hasKeys());
         if (spec.keys().hasKeys() && commandShards != 0) {
             firstSlot = shardMask == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
             shardMask |= commandShards;
@@ -227,7 +228,9 @@ public final class MultiExecTransaction {
 
     private long replyBytesMax(RespCommandContext call) {
         long limit = call.reply().limit();
-        return writesOrPublishes() ? Math.max(limit, call.access().transactionLimit().bytesMax()) : limit;
+        return writesOrPublishes()
+                ? Math.max(limit, call.access().transactionLimit().bytesMax())
+                : limit;
     }
 
     /**

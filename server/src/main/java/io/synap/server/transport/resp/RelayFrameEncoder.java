@@ -25,6 +25,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     private long receivedBytes;
     /** The number of request bytes that the last checkpoint reported as replied to. */
     private long repliedBytes;
+
     private int flags;
     private boolean hasWritten;
     private boolean releasing;

@@ -93,7 +93,8 @@ public final class RespBlockReasons {
 
     void awaitShard() {
         add(AWAITING_SHARD);
-        var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = eventLoop.schedule(
+                () -> resumeAfter(AWAITING_SHARD), LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     void awaitScript(ShardBusyException busy, boolean mustComplete) {

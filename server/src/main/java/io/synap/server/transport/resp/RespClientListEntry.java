@@ -58,7 +58,9 @@ public record RespClientListEntry(
         RespClientState client = connection.client();
         WatchedKeys watch = client.watch();
         String flags = (client.isSubscriber() ? "P" : "")
-                + (client.transaction() != null || connection.route().hasUpstreamFlag(RelayCheckpoint.IN_TRANSACTION) ? "x" : "")
+                + (client.transaction() != null || connection.route().hasUpstreamFlag(RelayCheckpoint.IN_TRANSACTION)
+                        ? "x"
+                        : "")
                 + (isWaiting(connection) || connection.route().hasUpstreamFlag(RelayCheckpoint.BLOCKED) ? "b" : "")
                 + trackingFlags(client)
                 + (watch != null && watch.isDirty() ? "d" : "");

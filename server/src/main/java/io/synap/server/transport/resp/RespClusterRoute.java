@@ -194,7 +194,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             }
             if (kind == Kind.RESET
                     || kind == Kind.CLUSTER_OTHER
-                    || (kind == Kind.SUBSCRIBE && !client.isResp3() && !currentUpstream.hasFlag(RelayCheckpoint.PINNED))) {
+                    || (kind == Kind.SUBSCRIBE
+                            && !client.isResp3()
+                            && !currentUpstream.hasFlag(RelayCheckpoint.PINNED))) {
                 close();
             }
         }
@@ -211,7 +213,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      * requests.
      */
     private Decision forward(
-            RespUpstream currentUpstream, @Nullable RespCommandEntry command, RespParser request, long start, long end) {
+            RespUpstream currentUpstream,
+            @Nullable RespCommandEntry command,
+            RespParser request,
+            long start,
+            long end) {
         if (command != null) {
             if (connection.loop().pauseGate().blockIfPaused(connection, command)) {
                 return Decision.WAIT;
@@ -226,13 +232,16 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             currentUpstream.send(RespRequestEncoder.encode(List.of("PING")));
         }
         if (command != null && blockedSinceNanos.isPresent()) {
-            currentUpstream.sendOnce(BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
+            currentUpstream.sendOnce(
+                    BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
         } else {
             currentUpstream.send(request, start, end, command != null && command.isRetryable());
         }
         endRequest();
         // The commands that are executed here need the reply mode too.
-        if (command != null && request.arguments().count() == 3 && command.isClientSubcommand("REPLY", request.arguments())) {
+        if (command != null
+                && request.arguments().count() == 3
+                && command.isClientSubcommand("REPLY", request.arguments())) {
             var _ = client.changeReplyMode(request.arguments());
         }
         var _ = client.advanceReplyMode();
@@ -302,7 +311,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             case READ -> pinned || !currentUpstream.isSettled();
             case BLOCKING_READ, CLUSTER_READ, CLUSTER_OTHER -> pinned && currentUpstream.isSettled();
             case SUBSCRIBE, UNFENCED ->
-                pinned && currentUpstream.isSettled() && (!client.isSubscriber() || currentUpstream.hasFlag(RelayCheckpoint.IN_TRANSACTION));
+                pinned
+                        && currentUpstream.isSettled()
+                        && (!client.isSubscriber() || currentUpstream.hasFlag(RelayCheckpoint.IN_TRANSACTION));
         };
     }
 
@@ -325,7 +336,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     private void awaitFence(MemberLinks memberLinks) {
         long receivedBytes = client.bytesIn();
         connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
-        var _ = memberLinks.fence()
+        var _ = memberLinks
+                .fence()
                 .whenCompleteAsync(
                         (time, failure) -> {
                             if (failure == null) {
@@ -359,8 +371,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 || !RespText.isLong(arguments.address(2), arguments.length(2))) {
             return false;
         }
-        RespConnection target =
-                connection.loop().shared().connectionRegistry().byId(RespText.toLong(arguments.address(2), arguments.length(2)));
+        RespConnection target = connection
+                .loop()
+                .shared()
+                .connectionRegistry()
+                .byId(RespText.toLong(arguments.address(2), arguments.length(2)));
         return target != null && target.route().isForwarding() && relaysClientIds();
     }
 
@@ -439,8 +454,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     void readReplies(boolean enabled) {
         if (upstream != null) {
             // The reply of a command that is suspended here must not interrupt a push of the leader.
-            upstream.setReading(
-                    enabled && !(hasUpstreamFlag(RelayCheckpoint.PINNED) && connection.blockReasons().has(RespBlockReasons.SUSPENDED)));
+            upstream.setReading(enabled
+                    && !(hasUpstreamFlag(RelayCheckpoint.PINNED)
+                            && connection.blockReasons().has(RespBlockReasons.SUSPENDED)));
         }
     }
 
@@ -493,7 +509,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             connection.pushBuffer().writeTo(connection.output());
         }
         if (pendingProtocolError != null && !isForwarding()) {
-            connection.output().error(pendingProtocolError.code().respPrefix() + " " + pendingProtocolError.getMessage());
+            connection
+                    .output()
+                    .error(pendingProtocolError.code().respPrefix() + " " + pendingProtocolError.getMessage());
             close();
             connection.discardInputAndClose();
         }
@@ -529,7 +547,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         if (hasUpstreamFlag(RelayCheckpoint.REPLY_OFF)) {
             client.replyMode(RespClientState.ReplyMode.OFF);
         } else {
-            boolean skips = hasUpstreamFlag(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyLocally());
+            boolean skips =
+                    hasUpstreamFlag(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyLocally());
             client.replyMode(skips ? RespClientState.ReplyMode.SKIP : RespClientState.ReplyMode.ON);
         }
         if (upstream != null && isForwarding()) {

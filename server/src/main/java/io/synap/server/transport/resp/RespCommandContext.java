@@ -78,8 +78,8 @@ public final class RespCommandContext {
     }
 
     void begin(RespCaller commandCaller, RespArguments commandArguments, RespCommandEntry command) {
-        accessFilter =
-                ResourceAccessFilter.of(command.spec(), commandCaller.client().identity().permissions());
+        accessFilter = ResourceAccessFilter.of(
+                command.spec(), commandCaller.client().identity().permissions());
         String commandName = command.lowerName();
         caller = commandCaller;
         arguments = commandArguments;
@@ -417,7 +417,8 @@ public final class RespCommandContext {
      * @throws SynapException if the transport cannot deliver the reply
      */
     public void reserveReply() {
-        if (caller instanceof InProcessRespCall inProcessCall && !loop.atomicExecutor().isCapturing()) {
+        if (caller instanceof InProcessRespCall inProcessCall
+                && !loop.atomicExecutor().isCapturing()) {
             inProcessCall.reserve(reply);
         }
     }

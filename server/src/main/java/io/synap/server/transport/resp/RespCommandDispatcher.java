@@ -106,7 +106,8 @@ final class RespCommandDispatcher {
         } catch (SynapException e) {
             if (e.code() == ErrorCode.NO_PERMISSION && command != null) {
                 RespClientState client = connection.client();
-                client.identity().auditRefusal(command.lowerName(), client.authState().host(), e);
+                client.identity()
+                        .auditRefusal(command.lowerName(), client.authState().host(), e);
                 connection.loop().shared().aclLog().recordRefusal(connection, call.name(), false, e);
             }
             reply.rewind();
@@ -261,7 +262,8 @@ final class RespCommandDispatcher {
             connection.blockReasons().awaitShard();
             return false;
         }
-        if (reply.bytes() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES && mustRetryReadForMemory(connection, command)) {
+        if (reply.bytes() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
+                && mustRetryReadForMemory(connection, command)) {
             reply.rewind();
             connection.blockReasons().awaitMemory();
             return false;
@@ -347,7 +349,8 @@ final class RespCommandDispatcher {
         // transfer.
         boolean isLeadershipTransfer =
                 refusal == ErrorCode.STARTING && connection.loop().shared().isSteppingDown();
-        return isLeadershipTransfer || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
+        return isLeadershipTransfer
+                || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
     }
 
     private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {

@@ -138,7 +138,9 @@ public record RespCommandEntry(
         return switch (lowerName) {
             case "bgsave", "bgrewriteaof" -> true;
             case "client" ->
-                isClientSubcommand("KILL", arguments) || isClientSubcommand("PAUSE", arguments) || isClientSubcommand("UNPAUSE", arguments);
+                isClientSubcommand("KILL", arguments)
+                        || isClientSubcommand("PAUSE", arguments)
+                        || isClientSubcommand("UNPAUSE", arguments);
             case "slowlog" -> count == 2 && arguments.is(1, "RESET");
             case "acl" -> count == 3 && arguments.is(1, "LOG") && arguments.is(2, "RESET");
             case "config" ->

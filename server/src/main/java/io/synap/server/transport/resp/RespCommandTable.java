@@ -64,8 +64,8 @@ public final class RespCommandTable {
 
     /** Adds a form of a command that has another number of arguments, and a descriptor of its own. */
     public void addOverload(CommandSpec overload, RespCommandHandler handler) {
-        RespCommandEntry entry =
-                RespCommandEntry.of(CommandCatalogue.indexOf(overload.redisName()), overload, decorator.apply(overload, handler));
+        RespCommandEntry entry = RespCommandEntry.of(
+                CommandCatalogue.indexOf(overload.redisName()), overload, decorator.apply(overload, handler));
         overloads.put(entry.lowerName(), entry);
     }
 
@@ -108,7 +108,8 @@ public final class RespCommandTable {
         }
         return new SynapException(
                 ErrorCode.UNKNOWN_COMMAND,
-                "unknown command '" + cString(arguments, 0, ERROR_TEXT_LENGTH_MAX) + "', with args beginning with: " + shown);
+                "unknown command '" + cString(arguments, 0, ERROR_TEXT_LENGTH_MAX) + "', with args beginning with: "
+                        + shown);
     }
 
     /** Returns an argument as Redis prints it with C's printf: cut at a maximum length and at its first zero byte. */

@@ -214,7 +214,8 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * abandoned.
      */
     private void closeIfInputEnded() {
-        boolean busy = !blockReasons.awaitsOtherClients() && (isBlocked() || input.hasRequests() || route.isForwarding());
+        boolean busy =
+                !blockReasons.awaitsOtherClients() && (isBlocked() || input.hasRequests() || route.isForwarding());
         if (input.isEnded() && (isClosing() || !busy)) {
             blockReasons.endSuspension();
             blockReasons.remove(RespBlockReasons.REFUSED);

@@ -180,7 +180,10 @@ final class RespConnectionInput {
         RespParser currentParser = parser;
         long start = pending.address();
         parser = null;
-        if (currentParser == null || pending.isEmpty() || !currentParser.isInline() || !currentParser.isAtLastArgument()) {
+        if (currentParser == null
+                || pending.isEmpty()
+                || !currentParser.isInline()
+                || !currentParser.isAtLastArgument()) {
             return pending.take();
         }
         int length = (int) (currentParser.parse(start, start + pending.length()) - start);

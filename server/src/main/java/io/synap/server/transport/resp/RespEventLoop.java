@@ -302,7 +302,8 @@ public final class RespEventLoop {
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         RespBlockReasons blockReasons = connection.blockReasons();
-        int sliceBytes = shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES : SLICE_BYTES;
+        int sliceBytes =
+                shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES : SLICE_BYTES;
         long at = start;
         executing = true;
         try (var _ = scope.enter(connection.client())) {

@@ -25,6 +25,7 @@ public final class RespInfoStatistics {
     private final Map<String, Long> latest = new HashMap<>();
     /** The commands, received bytes and sent bytes at the last sample. {@link #perSecond} has the same order. */
     private final long[] sampledTotals = new long[3];
+
     private final double[] perSecond = new double[3];
     private long sampledNanos = System.nanoTime();
     private long peakBytes;
@@ -39,7 +40,9 @@ public final class RespInfoStatistics {
         var _ = peakBytes(usedBytes);
         long now = System.nanoTime();
         if (now - sampledNanos >= SAMPLE_NANOS_MIN) {
-            long[] totals = {commandCount(), sum(counters -> counters.receivedBytes), sum(counters -> counters.sentBytes)};
+            long[] totals = {
+                commandCount(), sum(counters -> counters.receivedBytes), sum(counters -> counters.sentBytes)
+            };
             for (int i = 0; i < totals.length; i++) {
                 perSecond[i] = (totals[i] - sampledTotals[i]) * 1e9 / (now - sampledNanos);
                 sampledTotals[i] = totals[i];
@@ -86,15 +89,17 @@ public final class RespInfoStatistics {
                 continue;
             }
             String name = "cmdstat_" + command.toLowerCase(Locale.ROOT);
-            long nanos = sum(counters -> counters.nanos[index]) + (FAST_PATH_COMMANDS.contains(command) ? (long) (fastNanos * totalCalls) : 0);
+            long nanos = sum(counters -> counters.nanos[index])
+                    + (FAST_PATH_COMMANDS.contains(command) ? (long) (fastNanos * totalCalls) : 0);
             long calls = sinceReset(name, totalCalls);
             long micros = Math.max(0, sinceReset(name + " nanos", nanos)) / 1000;
             long failures = sinceReset(name + " failures", sum(counters -> counters.failures[index]));
             if (calls > 0) {
                 lines.put(
                         name,
-                        "calls=" + calls + ",usec=" + micros + ",usec_per_call=" + formatTwoDecimals(micros / (double) calls)
-                                + ",rejected_calls=0,failed_calls=" + failures);
+                        "calls=" + calls + ",usec=" + micros + ",usec_per_call="
+                                + formatTwoDecimals(micros / (double) calls) + ",rejected_calls=0,failed_calls="
+                                + failures);
             }
         }
     }
@@ -128,7 +133,8 @@ public final class RespInfoStatistics {
 
     private Map<String, Long> errorCounts() {
         Map<String, Long> totalsByPrefix = new TreeMap<>();
-        loops.forEach(loop -> loop.counters().errors.forEach((prefix, count) -> totalsByPrefix.merge(prefix, count, Long::sum)));
+        loops.forEach(loop ->
+                loop.counters().errors.forEach((prefix, count) -> totalsByPrefix.merge(prefix, count, Long::sum)));
         return totalsByPrefix;
     }
 

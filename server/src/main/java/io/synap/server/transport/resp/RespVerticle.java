@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * first in a socket's pipeline, so that no data reaches the handlers of Vert.x.
  */
 final class RespVerticle extends AbstractVerticle {
-    private static final RecvByteBufAllocator RECEIVE_ALLOCATOR = new AdaptiveRecvByteBufAllocator(512, 4 * 1024, 64 * 1024);
+    private static final RecvByteBufAllocator RECEIVE_ALLOCATOR =
+            new AdaptiveRecvByteBufAllocator(512, 4 * 1024, 64 * 1024);
     private static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(
             ConnectionBufferAccounting.UNSENT_BYTES / 2, ConnectionBufferAccounting.UNSENT_BYTES);
     private static final int BACKLOG = 1024;
@@ -59,7 +60,8 @@ final class RespVerticle extends AbstractVerticle {
         RespLeaderForwarder leaderForwarder = new RespLeaderForwarder(shared.node(), vertx, context, peerTls);
         ShardAccessor access = shared.node().newAccess();
         access.coalesceWakeUpsOn(eventLoop);
-        RespEventLoop respLoop = new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, leaderForwarder);
+        RespEventLoop respLoop =
+                new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, leaderForwarder);
         loop = respLoop;
         shared.loops().add(respLoop);
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true).setAcceptBacklog(BACKLOG);

@@ -32,6 +32,7 @@ public final class SlowCommandTimer {
     private RespDynamicSettings dynamicSettings;
     /** The slow log threshold. 0 logs every command, and a negative value disables the slow log. */
     private long thresholdNanos;
+
     private long startNanos;
     private boolean allowsRuns;
     private int runLength;
@@ -114,7 +115,8 @@ public final class SlowCommandTimer {
         if (command == null || !command.isFast() || connection.progress() != null) {
             requestAddress = 0;
         }
-        boolean continues = command != null && requestAddress != 0 && command.index() == runCommand && runLength < RUN_COMMANDS_MAX;
+        boolean continues =
+                command != null && requestAddress != 0 && command.index() == runCommand && runLength < RUN_COMMANDS_MAX;
         if (runLength > 0 && !continues && thresholdNanos >= 0) {
             endRun(connection, System.nanoTime());
         }

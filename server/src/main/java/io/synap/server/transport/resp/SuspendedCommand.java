@@ -120,9 +120,11 @@ public final class SuspendedCommand {
             if (cause != null && !(cause instanceof SynapException)) {
                 LoggerFactory.getLogger(SuspendedCommand.class).error("a suspended command has failed", cause);
             }
-            SynapException error =
-                    cause instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL);
-            completeFromAnyThread(cause == null ? reply -> replyWriter.accept(reply, result) : reply -> reply.error(error));
+            SynapException error = cause instanceof SynapException synapException
+                    ? synapException
+                    : new SynapException(ErrorCode.INTERNAL);
+            completeFromAnyThread(
+                    cause == null ? reply -> replyWriter.accept(reply, result) : reply -> reply.error(error));
         });
     }
 

@@ -43,10 +43,11 @@ public final class SseRoutes implements SubscriptionTransport {
 
     private void add(List<HttpRoute> allRoutes, SubscriptionRoute subscriptionRoute) {
         CommandRoute route = subscriptionRoute.route().produces(MEDIA_TYPE).mutating();
-        HttpRoute sseRoute = new HttpRoute(subscriptionRoute.command(), route, handler(subscriptionRoute)).withGate(exchange -> {
-            SubscriptionPrechecks.connect(exchange, subscriptionRoute);
-            return true;
-        });
+        HttpRoute sseRoute = new HttpRoute(subscriptionRoute.command(), route, handler(subscriptionRoute))
+                .withGate(exchange -> {
+                    SubscriptionPrechecks.connect(exchange, subscriptionRoute);
+                    return true;
+                });
 
         for (int i = 0; i < allRoutes.size(); i++) {
             HttpRoute other = allRoutes.get(i);
@@ -71,8 +72,9 @@ public final class SseRoutes implements SubscriptionTransport {
             }
             RetainedHeapLimit.check();
             SseStream stream = new SseStream(streams, exchange);
-            SubscriptionHandle subscription =
-                    subscriptionRoute.source().open(new SseSubscribeCall(exchange, subscriptionRoute.dialect()), stream);
+            SubscriptionHandle subscription = subscriptionRoute
+                    .source()
+                    .open(new SseSubscribeCall(exchange, subscriptionRoute.dialect()), stream);
             exchange.authState().noteSubscriptionOrWait();
             exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
                     .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);

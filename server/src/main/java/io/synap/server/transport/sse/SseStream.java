@@ -97,7 +97,10 @@ final class SseStream implements SubscriptionSink {
                         confirm(httpResponse, handle);
                     } else {
                         Throwable reason = failure instanceof CompletionException ? failure.getCause() : failure;
-                        end(reason instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL));
+                        end(
+                                reason instanceof SynapException synapException
+                                        ? synapException
+                                        : new SynapException(ErrorCode.INTERNAL));
                     }
                 },
                 loop());
@@ -280,9 +283,8 @@ final class SseStream implements SubscriptionSink {
             append("end", null, endEventJson(reason));
             flush(0);
         } else if (failsOver) {
-            batch()
-                    .appendBytes(comment(
-                            reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
+            batch().appendBytes(comment(
+                    reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
             flush(0);
         }
         ending = true;
@@ -329,7 +331,10 @@ final class SseStream implements SubscriptionSink {
     void sweep(long now) {
         HttpServerResponse httpResponse = response;
         long stallMillis = streams.limits().stallMillis();
-        if (httpResponse != null && unsentBytes > 0 && stallMillis > 0 && now - lastProgressNanos > stallMillis * 1_000_000) {
+        if (httpResponse != null
+                && unsentBytes > 0
+                && stallMillis > 0
+                && now - lastProgressNanos > stallMillis * 1_000_000) {
             LOG.warn("a client of server-sent events read nothing for {} ms and is disconnected", stallMillis);
             streams.metrics().recordSlowConsumer();
             exchange.closeConnection();

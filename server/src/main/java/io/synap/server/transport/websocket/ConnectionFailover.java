@@ -142,7 +142,8 @@ final class ConnectionFailover {
         if (survivesLeaderChange(!connection.pipeline().hasLeaderLink())) {
             forwardPathSubscription();
             Map.copyOf(leaderSubscriptions).forEach((name, request) -> {
-                ConnectionSubscriptionSink sink = connection.subscriptionRegistry().sink(name);
+                ConnectionSubscriptionSink sink =
+                        connection.subscriptionRegistry().sink(name);
                 if (sink != null) {
                     request.ifPresentOrElse(
                             call -> resubscribe(call, SubscriptionProgress.of(sink)), () -> interrupt(name, null));

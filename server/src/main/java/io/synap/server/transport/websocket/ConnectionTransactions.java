@@ -37,7 +37,8 @@ final class ConnectionTransactions {
      */
     long track(CommandSpec command, JsonObjectReader payload) {
         boolean isTransactionCommand = command.name().startsWith("transaction.");
-        JsonNode id = isTransactionCommand || (command.writes() && !queueing.isEmpty()) ? payload.find("client_id") : null;
+        JsonNode id =
+                isTransactionCommand || (command.writes() && !queueing.isEmpty()) ? payload.find("client_id") : null;
         if (id == null) {
             return NONE;
         }

@@ -66,7 +66,10 @@ final class DeferredCalls {
     @Nullable
     WebSocketCommandCall findWaiting(String id, long beforeNumber) {
         for (WebSocketCall deferred : calls) {
-            if (deferred instanceof WebSocketCommandCall call && call.number() < beforeNumber && call.mayWait() && call.hasId(id)) {
+            if (deferred instanceof WebSocketCommandCall call
+                    && call.number() < beforeNumber
+                    && call.mayWait()
+                    && call.hasId(id)) {
                 return call;
             }
         }

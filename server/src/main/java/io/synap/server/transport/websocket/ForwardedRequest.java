@@ -124,7 +124,8 @@ final class ForwardedRequest {
         for (ForwardedRequest request : inFlight.reversed()) {
             long shardMask = request.argumentShards();
             boolean numbered = request.call.isNumbered();
-            boolean overtaken = (shardMask & (numbered ? shardsWrittenWithoutNumber : writtenShards)) != 0 && !request.call.mayWait();
+            boolean overtaken = (shardMask & (numbered ? shardsWrittenWithoutNumber : writtenShards)) != 0
+                    && !request.call.mayWait();
             boolean safe = request.isAboutSubscription()
                     || request.isLeasedReceive()
                     || ((numbered || request.isIdempotent()) && !overtaken);

@@ -187,7 +187,8 @@ final class ForwardingLinkClient {
             if (frame.isText()) {
                 onReplyHeader(frame.textData());
             } else if (isUnfragmentedReply(frame)
-                    && forwarder.dropReplyIfOverBudget(replyNumber, frame.binaryData().length())) {
+                    && forwarder.dropReplyIfOverBudget(
+                            replyNumber, frame.binaryData().length())) {
                 replyNumber = NO_REPLY;
             } else if (frame.isBinary() || frame.isContinuation()) {
                 if (frame.isContinuation() || beginMessage()) {
@@ -237,9 +238,11 @@ final class ForwardingLinkClient {
     private boolean beginMessage() {
         ForwardedPathSubscription opened = unconfirmedPathSubscription;
         unconfirmedPathSubscription = null;
-        boolean isNew = opened != null ? opened.confirm() : replyNumber == NO_REPLY || forwarder.onReplyStart(replyNumber);
+        boolean isNew =
+                opened != null ? opened.confirm() : replyNumber == NO_REPLY || forwarder.onReplyStart(replyNumber);
         if (pendingProgressHeader != null) {
-            forwarder.subscriptions()
+            forwarder
+                    .subscriptions()
                     .progress(
                             ReplyHeader.number(pendingProgressHeader),
                             SubscriptionProgress.parse(ReplyHeader.argument(pendingProgressHeader)),
@@ -303,7 +306,9 @@ final class ForwardingLinkClient {
             Short code = webSocket.closeStatusCode();
             close();
             forwarder.onLinkLost(
-                    this, code == null ? CloseCode.ABNORMAL : code, Objects.requireNonNullElse(webSocket.closeReason(), ""));
+                    this,
+                    code == null ? CloseCode.ABNORMAL : code,
+                    Objects.requireNonNullElse(webSocket.closeReason(), ""));
         }
     }
 

@@ -34,6 +34,7 @@ final class ForwardingLinkServer {
     private final ShardGroupConnector.Mode mode;
     /** The shards whose requests are all returned; bit i is shard i. */
     private long closedShards;
+
     private boolean draining;
     private boolean loggingIn;
 
@@ -73,7 +74,9 @@ final class ForwardingLinkServer {
         if (text[0] != ShardGroupConnector.HOOK_SESSION_MARK) {
             headers.add(ForwardedRequestHeader.parse(text));
         } else if (hooks != null) {
-            connection.upgrade().resumeHookSession(hooks, new String(text, 1, text.length - 1, StandardCharsets.US_ASCII));
+            connection
+                    .upgrade()
+                    .resumeHookSession(hooks, new String(text, 1, text.length - 1, StandardCharsets.US_ASCII));
         }
     }
 

@@ -124,7 +124,8 @@ final class ShardGroupForwarder {
     /** Queues a request. The next call of {@link #processRequests} sends it. */
     void add(WebSocketCommandCall call, int shard, long shards) {
         String targetSubscription = subscriptions.takeReferencedName();
-        ForwardedRequest request = new ForwardedRequest(call, shard, targetSubscription == null ? shards : 0, targetSubscription);
+        ForwardedRequest request =
+                new ForwardedRequest(call, shard, targetSubscription == null ? shards : 0, targetSubscription);
         requests.put(call.number(), request);
         if (call.awaitsEarlierRequests() || (targetSubscription != null && !call.isFlowControl())) {
             barrierRequest = request;
@@ -212,7 +213,8 @@ final class ShardGroupForwarder {
             request.shard = ShardGroupTopology.LEADER;
             request.shards = 0;
         }
-        boolean clientDisconnected = connection.isClosed() || connection.closingHandshake().isLingering();
+        boolean clientDisconnected =
+                connection.isClosed() || connection.closingHandshake().isLingering();
         if (clientDisconnected && (request.call.mayWait() || request.call.subscriptionName() != null)) {
             // The client has disconnected, so nobody would receive the deliveries.
             subscriptions.ended(request.call.number());
@@ -242,8 +244,8 @@ final class ShardGroupForwarder {
     }
 
     private void startOnLeader(ForwardedRequest request, Predecessors predecessors, long now) {
-        boolean isRemote =
-                connection.pipeline().linkServer() == null && (connection.endpoint().isFollower() || request.call.isForPathSubscription());
+        boolean isRemote = connection.pipeline().linkServer() == null
+                && (connection.endpoint().isFollower() || request.call.isForPathSubscription());
         if (isRemote && !request.call.isInAbortedTransaction()) {
             ForwardingLinkClient link = now - request.sentNanos < 0 ? links.get(OWN_GROUP) : getOrOpenLink(OWN_GROUP);
             if (link != null && link.isOpen() && !predecessors.blocksLeaderLink) {
@@ -256,7 +258,8 @@ final class ShardGroupForwarder {
 
     private void start(ForwardedRequest request, long now) {
         if (request.targetSubscription != null) {
-            if (!(connection.subscriptionRegistry().peek(request.targetSubscription) instanceof RemoteSubscriptions.Placeholder placeholder)) {
+            if (!(connection.subscriptionRegistry().peek(request.targetSubscription)
+                    instanceof RemoteSubscriptions.Placeholder placeholder)) {
                 executeLocally(request);
             } else if (placeholder.link != null && placeholder.link.isOpen()) {
                 send(request, placeholder.link, now);
@@ -319,7 +322,9 @@ final class ShardGroupForwarder {
         request.link = link;
         request.sentNanos = now;
         connection.endpoint().count(MemberLinks.Event.FORWARDED);
-        link.send(request.call.newForwardingHeader(request.shards, reopened, request.isForLeader()), request.call.encoded());
+        link.send(
+                request.call.newForwardingHeader(request.shards, reopened, request.isForLeader()),
+                request.call.encoded());
     }
 
     private void executeLocally(ForwardedRequest request) {
@@ -455,8 +460,9 @@ final class ShardGroupForwarder {
         boolean isLeaderLink = link == links.get(OWN_GROUP);
         boolean isUsed = isUsed(link);
         links.values().remove(link);
-        List<ForwardedRequest> inFlight =
-                requests.values().stream().filter(pending -> pending.link == link).toList();
+        List<ForwardedRequest> inFlight = requests.values().stream()
+                .filter(pending -> pending.link == link)
+                .toList();
         boolean hasFailed = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
         if (code == CloseCode.DISCONNECTED || connection.closingHandshake().isLingering() || (isUsed && !hasFailed)) {
             connection.close(code, reason);
@@ -470,7 +476,8 @@ final class ShardGroupForwarder {
     }
 
     private void retryInFlight(List<ForwardedRequest> inFlight) {
-        ForwardedRequest.findNonRetryable(inFlight).forEach(pending -> fail(pending.call.number(), ErrorCode.LEADER_LOST));
+        ForwardedRequest.findNonRetryable(inFlight)
+                .forEach(pending -> fail(pending.call.number(), ErrorCode.LEADER_LOST));
         for (ForwardedRequest pending : inFlight) {
             if (requests.containsKey(pending.call.number())) {
                 connection.endpoint().count(MemberLinks.Event.REPEATED);

@@ -73,6 +73,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     private boolean resubscription;
     /** Whether the request has a number in an idempotency session. */
     private boolean numbered;
+
     private boolean awaitsEarlierRequests;
 
     /** Whether the command is specific to the connection's path subscription. */
@@ -193,14 +194,24 @@ final class WebSocketCommandCall extends WebSocketCall {
     ForwardedRequestHeader newForwardingHeader(long shards, long reopened, boolean toOwnLeader) {
         String openedSubscription = Objects.requireNonNullElse(subscriptionName(), "");
         List<String> subscribedNames = toOwnLeader ? WebSocketRequestRouting.subscribedNames(this) : List.of();
-        return new ForwardedRequestHeader(number, shards, reopened, ageMillis(), openedSubscription, isFailoverRetry(), progress, subscribedNames);
+        return new ForwardedRequestHeader(
+                number,
+                shards,
+                reopened,
+                ageMillis(),
+                openedSubscription,
+                isFailoverRetry(),
+                progress,
+                subscribedNames);
     }
 
     @Override
     protected boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
         return super.isSubscribedTo(domain, name)
                 || (forwardingHeader != null
-                        && forwardingHeader.subscribedNames().contains(HexFormat.of().formatHex(name)));
+                        && forwardingHeader
+                                .subscribedNames()
+                                .contains(HexFormat.of().formatHex(name)));
     }
 
     @Override
@@ -318,7 +329,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         SubscriptionHandle pathSubscription = connection.pathSubscription();
         forPathSubscription = (pathSubscription != null || connection.pipeline().isPathForwarded())
                 && executor.registry().find(command) == null;
-        SubscriptionHandle.Command pathCommand = pathSubscription != null && forPathSubscription ? pathSubscription.command(command) : null;
+        SubscriptionHandle.Command pathCommand =
+                pathSubscription != null && forPathSubscription ? pathSubscription.command(command) : null;
         IdempotencySequencer sequencer = request.session(session);
         attempt(request.attempt());
         durability = request.durability();
@@ -421,8 +433,9 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     protected void send(long position) {
-        boolean resumable =
-                !hasFailed() && connection.endpoint().isMember() && ConnectionFailover.trackSubscription(this, progress);
+        boolean resumable = !hasFailed()
+                && connection.endpoint().isMember()
+                && ConnectionFailover.trackSubscription(this, progress);
         recordCompletion(System.nanoTime() - startNanos());
         endSpan();
         SynapException failure = error;
@@ -443,7 +456,9 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
         ForwardingLinkServer link = connection.pipeline().linkServer();
         if (isShortCommand || (link != null && isCancelled())) {
-            connection.pipeline().completeWithoutReply(this, failure == null || isCancelled() ? null : new PublishedError(failure));
+            connection
+                    .pipeline()
+                    .completeWithoutReply(this, failure == null || isCancelled() ? null : new PublishedError(failure));
             if (link != null && forwardingHeader != null) {
                 link.send(isCancelled() ? ReplyHeader.CANCELLED : ReplyHeader.DONE, forwardingHeader.number());
                 connection.flush(position);
@@ -465,8 +480,8 @@ final class WebSocketCommandCall extends WebSocketCall {
             String name = Objects.requireNonNull(subscriptionName());
             link.progress(
                     name,
-                    SubscriptionProgress.of(
-                            Objects.requireNonNull(connection.subscriptionRegistry().sink(name))));
+                    SubscriptionProgress.of(Objects.requireNonNull(
+                            connection.subscriptionRegistry().sink(name))));
         }
         LargeValueBody body = largeBody();
         connection

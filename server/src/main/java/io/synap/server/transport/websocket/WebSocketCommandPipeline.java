@@ -155,13 +155,18 @@ final class WebSocketCommandPipeline {
             onDecoded(null, HEAP_BUDGET.tooLargeError(), reservedBytes);
             return;
         }
-        HEAP_BUDGET.await(bytes - reservedBytes, reservedBytes, connection.executor(), connection.executor(), refusal -> {
-            if (refusal != null || connection.isClosing()) {
-                onDecoded(null, refusal, refusal == null ? bytes : reservedBytes);
-            } else {
-                connection.endpoint().runOnWorker(() -> codec.read(content), (message, error) -> onDecoded(message, error, bytes));
-            }
-        });
+        HEAP_BUDGET.await(
+                bytes - reservedBytes, reservedBytes, connection.executor(), connection.executor(), refusal -> {
+                    if (refusal != null || connection.isClosing()) {
+                        onDecoded(null, refusal, refusal == null ? bytes : reservedBytes);
+                    } else {
+                        connection
+                                .endpoint()
+                                .runOnWorker(
+                                        () -> codec.read(content),
+                                        (message, error) -> onDecoded(message, error, bytes));
+                    }
+                });
     }
 
     private void onDecoded(SubprotocolCodec.@Nullable Message message, @Nullable Throwable error, long bytes) {
@@ -342,7 +347,8 @@ final class WebSocketCommandPipeline {
      */
     boolean canForwardRemaining(boolean hasInput) {
         boolean hasRemaining = hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)
-                || ((hasInput || queuedRequests != null) && connection.endpoint().isFollower());
+                || ((hasInput || queuedRequests != null)
+                        && connection.endpoint().isFollower());
         return hasRemaining && linkServer == null && connection.endpoint().readyLeader() != null;
     }
 

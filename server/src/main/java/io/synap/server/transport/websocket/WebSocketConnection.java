@@ -88,7 +88,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         this.input = new WebSocketInputQueue(this, reader);
         this.upgrade = exchange.upgrade();
         this.context = ProtocolUpgrade.prepare(exchange, this);
-        this.output = new WebSocketOutput(endpoint, context, codec, compression, isForwardingLink, this::scheduleIteration);
+        this.output =
+                new WebSocketOutput(endpoint, context, codec, compression, isForwardingLink, this::scheduleIteration);
         this.closingHandshake = new ClosingHandshake(context, output);
         this.pipeline = new WebSocketCommandPipeline(this, exchange);
         this.flowControl = new WebSocketFlowControl(this);
@@ -103,8 +104,9 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (hookClient != null) {
             upgrade.startHookSession(hookClient, exchange);
         }
-        WebSocketCall call =
-                route == null ? ConnectHookCall.ifDue(this) : new WebSocketUrlSubscribeCall(this, route, query, exchange);
+        WebSocketCall call = route == null
+                ? ConnectHookCall.ifDue(this)
+                : new WebSocketUrlSubscribeCall(this, route, query, exchange);
         // Commands wait for this call.
         if (call != null) {
             pipeline.onOpeningCallStarted();
@@ -245,7 +247,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     private void replyToCloseFrame() {
-        if (closingHandshake.isClientClosed() && !pipeline.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {
+        if (closingHandshake.isClientClosed()
+                && !pipeline.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {
             close(closingHandshake.code(), "");
         }
     }
@@ -414,7 +417,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
         flowControl.scheduleResumeIfCapacity();
         pipeline.sweep(now);
-        if (activity.isStalled(now, unsent, output.sentBytes(), endpoint.budget().isNearlyFull())) {
+        if (activity.isStalled(
+                now, unsent, output.sentBytes(), endpoint.budget().isNearlyFull())) {
             closeSlowConsumer("the client read nothing for too long (websocket.stall_seconds)");
         } else if (activity.isIdle(now)) {
             close(CloseCode.IDLE, "the client sent nothing for too long (websocket.idle_timeout_seconds)");

@@ -48,7 +48,9 @@ public final class WebSocketCounters implements SubscriptionMetrics {
     void closed(int code) {
         counters.add(Counter.CLOSED, 1);
         boolean isTracked = closedByCode.containsKey(code) || closedByCode.size() < CODES_MAX;
-        closedByCode.computeIfAbsent(isTracked ? code : OTHER, _ -> new LongAdder()).increment();
+        closedByCode
+                .computeIfAbsent(isTracked ? code : OTHER, _ -> new LongAdder())
+                .increment();
     }
 
     public void received(long messages, long bytes) {

@@ -88,7 +88,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         LeaderTracker leaderTracker = loop.node().leadership();
         if (leaderTracker != null) {
             Runnable wake = () -> loop.executor()
-                    .execute(() -> connections.forEach(connection -> connection.pipeline().leaderChanged()));
+                    .execute(() -> connections.forEach(
+                            connection -> connection.pipeline().leaderChanged()));
             leaderTracker.onChange(wake);
             loop.node().onServingChange(0, wake);
         }
@@ -114,10 +115,14 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
         for (SubscriptionRoute subscriptionRoute : subscriptionRoutes) {
             if (subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = subscriptionRoute.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
+                FieldSchema query =
+                        subscriptionRoute.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
                 add(
                         routes,
-                        new HttpRoute(subscriptionRoute.command(), subscriptionRoute.route(), exchange -> upgrade(exchange, subscriptionRoute, query, false))
+                        new HttpRoute(
+                                        subscriptionRoute.command(),
+                                        subscriptionRoute.route(),
+                                        exchange -> upgrade(exchange, subscriptionRoute, query, false))
                                 .withGate(exchange -> upgradeEarlyForHook(exchange, subscriptionRoute, query)));
             }
         }
@@ -129,7 +134,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
      * browser cannot read the reason for a refused handshake. Returns true if the normal handling should continue
      * instead.
      */
-    private boolean upgradeEarlyForHook(HttpServerExchange exchange, SubscriptionRoute subscriptionRoute, FieldSchema query) {
+    private boolean upgradeEarlyForHook(
+            HttpServerExchange exchange, SubscriptionRoute subscriptionRoute, FieldSchema query) {
         if (!SubscriptionPrechecks.needsHook(exchange)) {
             return true;
         }
@@ -145,7 +151,10 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     private void upgrade(
-            HttpServerExchange exchange, @Nullable SubscriptionRoute subscriptionRoute, FieldSchema query, boolean echo) {
+            HttpServerExchange exchange,
+            @Nullable SubscriptionRoute subscriptionRoute,
+            FieldSchema query,
+            boolean echo) {
         String accept = WebSocketOpeningHandshake.check(
                 exchange.request().version(), exchange.request().headers());
         if (stopPromise != null) {
@@ -165,7 +174,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                         exchange.request().headers().getAll("sec-websocket-extensions"), compressor(), budget)
                 : null;
         byte[] response = WebSocketOpeningHandshake.response(
-                accept, chosen == null ? null : chosen.subprotocol(), compression == null ? null : compression.responseHeader());
+                accept,
+                chosen == null ? null : chosen.subprotocol(),
+                compression == null ? null : compression.responseHeader());
         SubprotocolCodec codec = chosen == null ? codecs.getFirst() : chosen;
         WebSocketConnection connection = new WebSocketConnection(this, codec, compression, exchange, echo);
         connections.add(connection);

@@ -19,7 +19,8 @@ final class WebSocketFlowControl {
      * as the socket drains. The high mark is one byte below that limit, because a channel is writable up to and
      * including its mark.
      */
-    static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(LOW_MEMORY_BYTES / 2, LOW_MEMORY_BYTES - 1);
+    static final WriteBufferWaterMark WRITE_WATER_MARK =
+            new WriteBufferWaterMark(LOW_MEMORY_BYTES / 2, LOW_MEMORY_BYTES - 1);
 
     private final WebSocketConnection connection;
     private @Nullable ArrayDeque<ConnectionSubscriptionSink> pausedSinks;
@@ -37,7 +38,9 @@ final class WebSocketFlowControl {
         long max = connection.endpoint().budget().isOverHalfFull()
                 ? LOW_MEMORY_BYTES
                 : connection.endpoint().settings().outputBytesMax() / 2;
-        return bufferedBytes >= max ? 0 : (int) Math.max(1, Math.min(EVENTS_MAX, (max - bufferedBytes) / averageEventBytes));
+        return bufferedBytes >= max
+                ? 0
+                : (int) Math.max(1, Math.min(EVENTS_MAX, (max - bufferedBytes) / averageEventBytes));
     }
 
     void sendEvent(byte[] head, SubscriptionEvent event) {

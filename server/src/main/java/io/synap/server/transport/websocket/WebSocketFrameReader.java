@@ -229,7 +229,8 @@ final class WebSocketFrameReader {
             // The total length is known only at the last fragment. Growing to an exact size for each fragment would
             // copy the message each time.
             boolean isLast = (firstByte & WebSocketFrameHeader.FIN) != 0;
-            content = Arrays.copyOf(content, Math.max(needed, isLast ? Math.min(size + payloadBytesLeft, doubled) : doubled));
+            content = Arrays.copyOf(
+                    content, Math.max(needed, isLast ? Math.min(size + payloadBytesLeft, doubled) : doubled));
         }
     }
 

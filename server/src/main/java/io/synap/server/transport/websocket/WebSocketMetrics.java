@@ -31,7 +31,8 @@ public final class WebSocketMetrics implements RequestMetricSource {
         families.gauge(
                 "websocket_connections_active",
                 "Open WebSockets.",
-                points -> points.add(counters.sum(loopCounters -> loopCounters.get(Counter.OPENED) - loopCounters.get(Counter.CLOSED))));
+                points -> points.add(counters.sum(
+                        loopCounters -> loopCounters.get(Counter.OPENED) - loopCounters.get(Counter.CLOSED))));
         families.counter(
                 "websocket_connections_opened_total",
                 "WebSockets that were opened.",
@@ -69,13 +70,15 @@ public final class WebSocketMetrics implements RequestMetricSource {
 
     private Map<Integer, Long> byCode() {
         Map<Integer, Long> totals = new TreeMap<>();
-        counters.forEach(loopCounters -> loopCounters.forEachCode((code, count) -> totals.merge(code, count, Long::sum)));
+        counters.forEach(
+                loopCounters -> loopCounters.forEachCode((code, count) -> totals.merge(code, count, Long::sum)));
         return totals;
     }
 
     private Map<String, Long> byKind() {
         Map<String, Long> totals = new TreeMap<>();
-        counters.forEach(loopCounters -> loopCounters.forEachKind((kind, count) -> totals.merge(kind, count, Long::sum)));
+        counters.forEach(
+                loopCounters -> loopCounters.forEachKind((kind, count) -> totals.merge(kind, count, Long::sum)));
         return totals;
     }
 }

@@ -70,6 +70,7 @@ final class WebSocketOutput {
     private final Runnable drain;
     /** Whether several replies and events share one WebSocket message. */
     private final boolean batchesMessages;
+
     private final boolean binary;
 
     private @Nullable ByteBuf batch;
@@ -213,7 +214,8 @@ final class WebSocketOutput {
     private ByteBuf batchBuffer(int extraBytes) {
         ByteBuf buffer = batch;
         if (buffer == null) {
-            buffer = context.alloc().directBuffer(Math.max(INITIAL_BUFFER_BYTES, extraBytes + WebSocketFrameHeader.BYTES_MAX));
+            buffer = context.alloc()
+                    .directBuffer(Math.max(INITIAL_BUFFER_BYTES, extraBytes + WebSocketFrameHeader.BYTES_MAX));
             if (batchesMessages) {
                 buffer.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
             }
@@ -365,7 +367,9 @@ final class WebSocketOutput {
                     return;
                 }
                 large.close();
-            } else if (head.forwardedReply != null && head.forwardedReply.isTruncated() && queue.getLast().isCloseFrame) {
+            } else if (head.forwardedReply != null
+                    && head.forwardedReply.isTruncated()
+                    && queue.getLast().isCloseFrame) {
                 head = skipToClose(queue);
                 continue;
             } else if (head.forwardedReply != null && !sendForwarded(head.forwardedReply)) {

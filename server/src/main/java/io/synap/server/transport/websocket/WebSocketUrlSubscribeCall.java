@@ -77,7 +77,10 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     private @Nullable ForwardedPathSubscription leaderSubscription;
 
     WebSocketUrlSubscribeCall(
-            WebSocketConnection connection, SubscriptionRoute subscriptionRoute, FieldSchema querySchema, HttpServerExchange exchange) {
+            WebSocketConnection connection,
+            SubscriptionRoute subscriptionRoute,
+            FieldSchema querySchema,
+            HttpServerExchange exchange) {
         super(connection);
         this.subscriptionRoute = subscriptionRoute;
         this.querySchema = querySchema;
@@ -108,7 +111,8 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             query.check(querySchema);
         }
         RetainedHeapLimit.check();
-        if (command.has(CommandTrait.LEADER_SUBSCRIPTION) && connection.endpoint().isMember()) {
+        if (command.has(CommandTrait.LEADER_SUBSCRIPTION)
+                && connection.endpoint().isMember()) {
             leaderSubscription = registerForFailover();
             if (connection.endpoint().isFollower()) {
                 throw new LeaderRequiredException();

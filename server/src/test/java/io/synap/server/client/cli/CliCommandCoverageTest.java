@@ -400,8 +400,8 @@ class CliCommandCoverageTest {
             String[] words = line.split(" +", 2);
             reached.put(words[0], words[1]);
         });
-        RespCommandMappings.ALL.forEach(
-                mapping -> reached.put(mapping.name(), mapping.name().replace('.', ' ').replace('_', '-')));
+        RespCommandMappings.ALL.forEach(mapping ->
+                reached.put(mapping.name(), mapping.name().replace('.', ' ').replace('_', '-')));
         return reached;
     }
 

@@ -91,7 +91,8 @@ class ClusterHistoryRepairTest {
             new SealedRoom("room", leader).append(leader, 1);
 
             cluster.followers()
-                    .forEach(each -> store(cluster, each).setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2)));
+                    .forEach(each ->
+                            store(cluster, each).setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2)));
             Eventually.untilAskingRarely(() ->
                     String.valueOf(leader.call("XADD", "room", "*", "v", "v")).contains("the disk of the member "));
             assertThat(leader.call("SET", "key", "value")).isEqualTo("OK");

@@ -73,7 +73,8 @@ class SealingFailoverTest {
                     .contains("\"sealed_bytes\":0");
 
             cluster.transferTo(cluster.followers().getFirst());
-            ThreeVoterCluster.VOTERS.forEach(each -> store(cluster.node(each)).setOptions(HistoryFileStoreOptions.defaults()));
+            ThreeVoterCluster.VOTERS.forEach(
+                    each -> store(cluster.node(each)).setOptions(HistoryFileStoreOptions.defaults()));
 
             for (String member : ThreeVoterCluster.VOTERS) {
                 Eventually.until(() -> store(cluster.node(member)).stats().files() > 0);

@@ -112,7 +112,8 @@ final class ForeignSpareTest {
             logger.addAppender(counter);
             logger.setLevel(Level.DEBUG);
             try (TestServer moved = start("s", false, leader, spare)) {
-                BooleanSupplier hasEnded = () -> moved.storage().replicaOfState().isPrimary();
+                BooleanSupplier hasEnded =
+                        () -> moved.storage().replicaOfState().isPrimary();
                 Eventually.until(() -> polls.get() >= 5 || hasEnded.getAsBoolean());
                 assertThat(hasEnded.getAsBoolean())
                         .as("it has ended its full sync, to vote")

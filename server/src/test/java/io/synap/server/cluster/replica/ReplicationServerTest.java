@@ -1,6 +1,5 @@
 package io.synap.server.cluster.replica;
 
-import io.synap.server.lifecycle.SynapServer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -16,8 +15,8 @@ import io.synap.client.kv.BlockingKv;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.replica.PeerAddress;
 import io.synap.server.config.LoadedConfig;
+import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.RespClient.ErrorReply;
 import io.synap.server.testkit.TestServer;

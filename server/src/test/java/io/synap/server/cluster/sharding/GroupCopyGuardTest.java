@@ -139,7 +139,8 @@ class GroupCopyGuardTest {
         awaitPollOf(1);
         String topology = groups.node(1).groups().topologyRecord();
         RaftGroupClient raftClient = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(COPY))), null);
-        ShardGroupNameClient registry = ShardGroupNameClient.find(raftClient, ClusterTopology.parseMembers(groups.nodeEntry(1)));
+        ShardGroupNameClient registry =
+                ShardGroupNameClient.find(raftClient, ClusterTopology.parseMembers(groups.nodeEntry(1)));
 
         assertThatThrownBy(() -> registry.register("east", groups.node(COPY))).hasMessageContaining("copy of");
         groups.call(COPY, "CONFIG", "SET", "timeout", "700");

@@ -120,7 +120,8 @@ final class MigrationTargetTest {
         new ShardMigrationCommitter(node)
                 .setPlacement(SHARD, engine.shard(SHARD).placement(), leaving);
 
-        assertThatThrownBy(() -> begin(false, MigrationTarget.takeOverPlacement(node).moves()))
+        assertThatThrownBy(() ->
+                        begin(false, MigrationTarget.takeOverPlacement(node).moves()))
                 .hasMessageContaining("take-over");
         assertThat(engine.shard(SHARD).placement()).isEqualTo(leaving);
 

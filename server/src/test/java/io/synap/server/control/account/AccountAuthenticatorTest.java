@@ -284,7 +284,8 @@ final class AccountAuthenticatorTest {
             assertThat(errorOf(() -> await(second))).isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
             assertThat(errorOf(() -> await(lab.accountWriter.removeUser(TEST, "boss"))))
                     .isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
-            assertThat(errorOf(() -> await(lab.accountWriter.setPermissions(TEST, "boss", List.of("writer"), List.of()))))
+            assertThat(errorOf(
+                            () -> await(lab.accountWriter.setPermissions(TEST, "boss", List.of("writer"), List.of()))))
                     .isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
         }
     }
@@ -316,7 +317,8 @@ final class AccountAuthenticatorTest {
     @Test
     void changingOwnPasswordRequiresCurrentPassword() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            assertThat(errorOf(() -> await(lab.accountWriter.setPassword(TEST, "root", "wrong horse", "another horse"))))
+            assertThat(errorOf(
+                            () -> await(lab.accountWriter.setPassword(TEST, "root", "wrong horse", "another horse"))))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
             await(lab.accountWriter.setPassword(TEST, "root", PASSWORD, "another horse"));
             assertThat(lab.login("root", "another horse").isValid()).isTrue();

@@ -1,12 +1,12 @@
 package io.synap.server.control.account;
 
-import io.synap.server.control.account.CheapPasswordHashing.FullCost;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.Eventually;
+import io.synap.server.control.account.CheapPasswordHashing.FullCost;
 import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.testkit.TestHttpClient;
 import io.synap.server.testkit.TestRequest;
@@ -60,7 +60,10 @@ final class AccountServerTest {
     void start() throws IOException {
         Path key = Files.writeString(folder.resolve("admin.key"), ADMIN_KEY + "\n");
         server = TestServer.start(
-                "persistence.dir=" + folder.resolve("data"), "persistence.fsync=always", "persistence.segment_bytes=4mb", "auth.admin_key_file=" + key);
+                "persistence.dir=" + folder.resolve("data"),
+                "persistence.fsync=always",
+                "persistence.segment_bytes=4mb",
+                "auth.admin_key_file=" + key);
     }
 
     @AfterEach

@@ -26,7 +26,8 @@ final class AccountWriterTest {
             lab.user("eve", UserRole.ADMIN);
             Author eve = Author.of(lab.login("eve"), HOME);
             await(lab.accountWriter.putRole(eve, "unused", List.of()));
-            ApiKey ofRoot = await(lab.accountWriter.createKey(eve, keyOf("root"))).key();
+            ApiKey ofRoot =
+                    await(lab.accountWriter.createKey(eve, keyOf("root"))).key();
             await(lab.accountWriter.setPermissions(TEST, "eve", List.of(), List.of()));
 
             Stream.<CompletionStage<?>>of(

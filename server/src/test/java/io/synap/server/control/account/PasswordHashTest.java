@@ -1,8 +1,8 @@
 package io.synap.server.control.account;
 
-import io.synap.server.control.account.CheapPasswordHashing.FullCost;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.control.account.CheapPasswordHashing.FullCost;
 import java.security.SecureRandom;
 import org.junit.jupiter.api.Test;
 

@@ -170,8 +170,9 @@ final class CommandDocsGenerator {
         if (command.isForEveryone()) {
             return "any authenticated client";
         }
-        return command.needs().stream().map(permission -> "`" + permission.text() + "`").collect(joining(" and ")) + " on `"
-                + command.domain().text() + "`";
+        return command.needs().stream()
+                        .map(permission -> "`" + permission.text() + "`")
+                        .collect(joining(" and ")) + " on `" + command.domain().text() + "`";
     }
 
     private static String retry(CommandSpec command) {

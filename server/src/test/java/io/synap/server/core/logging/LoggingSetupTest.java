@@ -1,8 +1,5 @@
 package io.synap.server.core.logging;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -25,12 +22,15 @@ import io.vertx.core.net.impl.ConnectionBase;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 class LoggingSetupTest {
@@ -221,15 +221,22 @@ class LoggingSetupTest {
         Path file = folder.resolve("synap.log");
         LoggingSetup.start(config("logging.output=file", "logging.file=" + file), "1");
         try {
-            Thread.ofPlatform().name("synap-sample").start(() -> {
-                throw new IllegalStateException("a bug");
-            }).join();
+            Thread.ofPlatform()
+                    .name("synap-sample")
+                    .start(() -> {
+                        throw new IllegalStateException("a bug");
+                    })
+                    .join();
         } finally {
             // This also writes the queued lines to the file.
             LoggingSetup.start(config(), "1");
         }
-        assertThat(Files.readAllLines(file)).anySatisfy(line -> assertThat(line)
-                .contains("ERROR", "thread synap-sample died of an uncaught exception", "IllegalStateException: a bug"));
+        assertThat(Files.readAllLines(file))
+                .anySatisfy(line -> assertThat(line)
+                        .contains(
+                                "ERROR",
+                                "thread synap-sample died of an uncaught exception",
+                                "IllegalStateException: a bug"));
     }
 
     static LoggingConfig config(String... settings) {

@@ -97,8 +97,8 @@ final class StorageMetricsTest {
             disk.hold();
             try {
                 DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
-                DataNode node =
-                        new DataNode(engine, nodePersistence.log(), false, budget, Clock.systemUTC(), new SplittableRandom(1));
+                DataNode node = new DataNode(
+                        engine, nodePersistence.log(), false, budget, Clock.systemUTC(), new SplittableRandom(1));
 
                 OperationBatch batch = new OperationBatch();
                 batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("x")));
@@ -113,11 +113,11 @@ final class StorageMetricsTest {
             }
             SnapshotInfo snapshot = nodePersistence.snapshots().snapshotNow().get();
 
-            Eventually.until(() ->
-                    value("log_bytes_written_total") == (double) nodePersistence.log().written()
-                            && value("log_bytes") == (double) PersistenceMetrics.logBytes(nodePersistence)
-                            && value("log_fsync_total") > 0
-                            && value("log_fsync_total") == value("log_fsync_duration_seconds_count"));
+            Eventually.until(() -> value("log_bytes_written_total")
+                            == (double) nodePersistence.log().written()
+                    && value("log_bytes") == (double) PersistenceMetrics.logBytes(nodePersistence)
+                    && value("log_fsync_total") > 0
+                    && value("log_fsync_total") == value("log_fsync_duration_seconds_count"));
             assertThat(value("log_fsync_duration_seconds_sum")).isBetween(0.02, (System.nanoTime() - startNanos) / 1e9);
             shows("snapshot_last_success_timestamp_seconds", snapshot.takenMillis() / 1000.0);
             shows("snapshot_last_bytes", snapshot.bytes());

@@ -106,7 +106,8 @@ final class IdempotentWriteStamperTest {
             assertThat(refusal(() -> writeAll(false, "b", "a"))).isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
             long shards = 1L << HashSlots.shardOf(Bytes.utf8("a").toArray());
             assertThat(refusal(() -> new IdempotentRequestExecutor(access)
-                            .executeOnce(new IdempotencySequencer(SESSION, 1, 1), "c", shards, false, () -> new byte[0])))
+                            .executeOnce(
+                                    new IdempotencySequencer(SESSION, 1, 1), "c", shards, false, () -> new byte[0])))
                     .isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
             within(1);
             assertThat(write("b").number()).isEqualTo(1);

@@ -48,7 +48,8 @@ final class UnackedDeliveryTrackerTest {
         first.add(1, 1);
         first.add(2, 1);
 
-        UnackedDeliveryTracker.Checkpoint earlier = Objects.requireNonNull(tracker.checkpoint(name.address(), name.length()));
+        UnackedDeliveryTracker.Checkpoint earlier =
+                Objects.requireNonNull(tracker.checkpoint(name.address(), name.length()));
         OperationOutcome nack = new OperationOutcome();
         nack.addItem(null, 1);
         nack.addItem(null, 2);

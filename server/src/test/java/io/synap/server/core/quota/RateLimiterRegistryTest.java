@@ -47,7 +47,8 @@ final class RateLimiterRegistryTest {
         ClientRateLimiter first = limiters.of("first");
         assertThat(first.tryAcquire(RateLimitClass.GENERAL)).isTrue();
         for (int i = 0; i < 2 * RateLimiterRegistry.CLIENTS_MAX; i++) {
-            assertThat(limiters.of("client" + i).tryAcquire(RateLimitClass.GENERAL)).isTrue();
+            assertThat(limiters.of("client" + i).tryAcquire(RateLimitClass.GENERAL))
+                    .isTrue();
         }
         assertThat(limiters.size()).isLessThanOrEqualTo(RateLimiterRegistry.CLIENTS_MAX);
         assertThat(first.isEvicted()).isTrue();

@@ -65,7 +65,8 @@ final class EffectivePermissionsTest {
         EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("stream", List.of("read"))), "ann");
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
-        assertThat(permissions.allows(PermissionDomain.STREAM, Permission.READ, name)).isTrue();
+        assertThat(permissions.allows(PermissionDomain.STREAM, Permission.READ, name))
+                .isTrue();
         assertThat(permissions.withoutRoom("audit-log").allows(PermissionDomain.STREAM, Permission.READ, name))
                 .isEqualTo(allowed);
     }
@@ -96,7 +97,8 @@ final class EffectivePermissionsTest {
 
     private static boolean mayRead(EffectivePermissions permissions, String pattern) {
         try {
-            permissions.requirePattern(PermissionDomain.PUBSUB, Permission.READ, pattern.getBytes(StandardCharsets.UTF_8));
+            permissions.requirePattern(
+                    PermissionDomain.PUBSUB, Permission.READ, pattern.getBytes(StandardCharsets.UTF_8));
             return true;
         } catch (SynapException e) {
             return false;

@@ -98,20 +98,24 @@ class RedisPermissionTest {
         AccountWriter.Author author = AccountFixture.TEST;
         List<PermissionGrant> others = AccountFixture.granted("other*");
         List<PermissionGrant> all = AccountFixture.granted("*");
-        accountWriter.createUser(author, "admin", PASSWORD, List.of("admin"), List.of())
+        accountWriter
+                .createUser(author, "admin", PASSWORD, List.of("admin"), List.of())
                 .toCompletableFuture()
                 .join();
         CompletableFuture.allOf(
-                        accountWriter.createUser(author, "other", PASSWORD, List.of(), others)
+                        accountWriter
+                                .createUser(author, "other", PASSWORD, List.of(), others)
                                 .toCompletableFuture(),
-                        accountWriter.createUser(
+                        accountWriter
+                                .createUser(
                                         author,
                                         "keys",
                                         PASSWORD,
                                         List.of(),
                                         List.of(PermissionGrant.of("kv", List.of("read", "write"))))
                                 .toCompletableFuture(),
-                        accountWriter.createUser(
+                        accountWriter
+                                .createUser(
                                         author,
                                         "listener",
                                         PASSWORD,
@@ -120,7 +124,8 @@ class RedisPermissionTest {
                                                 PermissionGrant.of("pubsub", List.of("read")),
                                                 PermissionGrant.of("kv:heard*", List.of("read"))))
                                 .toCompletableFuture(),
-                        accountWriter.createUser(
+                        accountWriter
+                                .createUser(
                                         author,
                                         "publisher",
                                         PASSWORD,
@@ -130,9 +135,11 @@ class RedisPermissionTest {
                                                 PermissionGrant.of("pubsub", List.of("write")),
                                                 PermissionGrant.of("stream:open", List.of("write"))))
                                 .toCompletableFuture(),
-                        accountWriter.createUser(author, "right", PASSWORD, List.of(), all)
+                        accountWriter
+                                .createUser(author, "right", PASSWORD, List.of(), all)
                                 .toCompletableFuture(),
-                        accountWriter.createKey(author, new AccountWriter.NewKey("key", "", others, List.of(), 0))
+                        accountWriter
+                                .createKey(author, new AccountWriter.NewKey("key", "", others, List.of(), 0))
                                 .thenAccept(created -> key = created.secret())
                                 .toCompletableFuture())
                 .join();
@@ -233,7 +240,8 @@ class RedisPermissionTest {
         "other, SPUBLISH mine message, NOPERM",
         "publisher, SPUBLISH closed event data, NOPERM"
     })
-    void queuingAForbiddenOrOversizedKeyAbortsTheTransaction(String user, String line, String error) throws IOException {
+    void queuingAForbiddenOrOversizedKeyAbortsTheTransaction(String user, String line, String error)
+            throws IOException {
         String[] request =
                 line.replace("LONG", "x".repeat(EncodedOperation.KEY_BYTES_MAX)).split(" ", -1);
         try (RespClient client = client(user)) {
@@ -392,12 +400,16 @@ class RedisPermissionTest {
     void aSubscriberIsDisconnectedWhenItsPermissionsEnd() throws IOException {
         AccountWriter accountWriter = server.accounts().writer();
         AccountWriter.Author author = AccountFixture.TEST;
-        accountWriter.createUser(author, "leaving", PASSWORD, List.of(), AccountFixture.granted("*"))
+        accountWriter
+                .createUser(author, "leaving", PASSWORD, List.of(), AccountFixture.granted("*"))
                 .toCompletableFuture()
                 .join();
         try (RespClient client = client("leaving")) {
             assertThat(client.call("SUBSCRIBE", "news")).asString().contains("subscribe");
-            accountWriter.setEnabled(author, "leaving", false).toCompletableFuture().join();
+            accountWriter
+                    .setEnabled(author, "leaving", false)
+                    .toCompletableFuture()
+                    .join();
             assertThatThrownBy(client::receive).isInstanceOf(IOException.class);
         }
     }

@@ -281,7 +281,8 @@ class HistoryLimitsTest {
             server.append(room, 0, 8 * EVENTS_PER_MB);
 
             assertThat(server.node().budget().extensions().evictions()).isZero();
-            assertThat(server.node().budget().extensions().usedBytes(server.node())).isLessThan(4 * MB);
+            assertThat(server.node().budget().extensions().usedBytes(server.node()))
+                    .isLessThan(4 * MB);
             server.assertHas(room, 0, 8 * EVENTS_PER_MB);
         }
     }

@@ -161,7 +161,12 @@ class HistorySettingTest {
             var _ = server.redis.call("SCONFIGURE", "r", "MEMORYBYTES", "1");
             server.awaitMemory("r", MB / 2);
             Path file = server.store()
-                    .path(server.node().engine().historyFiles().keySet().iterator().next());
+                    .path(server.node()
+                            .engine()
+                            .historyFiles()
+                            .keySet()
+                            .iterator()
+                            .next());
             Files.move(file, backup.resolve("file"));
             assertThat(server.redis.call("XDEL", "r", "0-1")).isEqualTo(1L);
 

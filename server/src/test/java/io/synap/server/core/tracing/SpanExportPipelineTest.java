@@ -100,8 +100,10 @@ class SpanExportPipelineTest {
     @Test
     void traceparentOfAFutureVersionIsTruncatedToKnownFields() {
         String known = "01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-        assertThat(RequestTracer.validTraceparent(known + "-" + "x".repeat(10_000))).isEqualTo(known);
-        assertThat(RequestTracer.validTraceparent(known.replace("01-0", "00-0") + "-x")).isNull();
+        assertThat(RequestTracer.validTraceparent(known + "-" + "x".repeat(10_000)))
+                .isEqualTo(known);
+        assertThat(RequestTracer.validTraceparent(known.replace("01-0", "00-0") + "-x"))
+                .isNull();
     }
 
     @Test

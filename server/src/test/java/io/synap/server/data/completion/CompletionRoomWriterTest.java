@@ -60,7 +60,8 @@ final class CompletionRoomWriterTest {
     private void tell(String request, String user) throws InterruptedException {
         OperationRequester requester = new OperationRequester(request, user);
         for (Bytes room : requester.rooms()) {
-            rooms.write(room, new OperationCompletionEvent(requester, "backup", "backup", "b", Map.of("files", 1), null));
+            rooms.write(
+                    room, new OperationCompletionEvent(requester, "backup", "backup", "b", Map.of("files", 1), null));
         }
     }
 

@@ -311,7 +311,8 @@ final class ChangeFeedTest {
             Taker slow = new Taker();
             Taker quick = new Taker();
             ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
-            ChangeFeedSubscription quickly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, quick);
+            ChangeFeedSubscription quickly =
+                    node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, quick);
             quick.takes(quickly);
             for (int i = 0; i < 3_000; i++) {
                 node.set("{a}k" + i, "v".repeat(50));
@@ -470,7 +471,9 @@ final class ChangeFeedTest {
     void everyDataOperationTypeHasAFeedName() throws IllegalAccessException {
         for (var field : OperationType.class.getFields()) {
             byte type = field.getByte(null);
-            if (OperationType.isOperation(type) && !OperationType.isSystemRecordType(type) && !OperationType.isMigrationType(type)) {
+            if (OperationType.isOperation(type)
+                    && !OperationType.isSystemRecordType(type)
+                    && !OperationType.isMigrationType(type)) {
                 assertThat(ChangeOperationNames.of(type)).as(field.getName()).doesNotStartWith("operation_");
             }
         }

@@ -188,7 +188,9 @@ final class MultiKeyAtomicityTest {
         int records = 0;
         while (tail.next(log.readableEnd())) {
             byte type = EncodedOperation.type(tail.operation());
-            records += tail.part() == 0 && !OperationType.isSystemRecordType(type) && type != OperationType.ADVANCE ? 1 : 0;
+            records += tail.part() == 0 && !OperationType.isSystemRecordType(type) && type != OperationType.ADVANCE
+                    ? 1
+                    : 0;
         }
         return records;
     }

@@ -184,7 +184,8 @@ class PubSubServiceTest {
             assertThat(publish(second, "c", "2")).isEqualTo(3);
             return pubSub.dispatcher(first).publish(pubSub.message(bytes("c"), bytes("3"), Map.of()));
         });
-        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("4"), Map.of()))).isEqualTo(3);
+        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("4"), Map.of())))
+                .isEqualTo(3);
         settle();
         assertThat(byName.got).containsExactly("c 1", "c 2", "c 3", "c 4");
         assertThat(byPattern.got).containsExactly("* 1", "* 2", "* 3", "* 4");
@@ -197,7 +198,8 @@ class PubSubServiceTest {
         Reader far = new Reader(second);
         subscribe(near, ChannelPattern.levels(">"), null);
         subscribe(far, ChannelPattern.levels(">"), null);
-        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("1"), Map.of()))).isEqualTo(2);
+        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("1"), Map.of())))
+                .isEqualTo(2);
         settle();
         assertThat(near.got).hasSize(1);
         assertThat(far.got).hasSize(1);
@@ -218,12 +220,13 @@ class PubSubServiceTest {
         for (String key : List.of("b1", "b2", "a")) {
             on(
                     first,
-                    () -> pubSub.publish(pubSub.serverNotification(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
+                    () -> pubSub.publish(
+                            pubSub.serverNotification(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
         }
         on(
                 first,
-                () -> pubSub.publish(
-                        pubSub.serverNotification(bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"), false)));
+                () -> pubSub.publish(pubSub.serverNotification(
+                        bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"), false)));
         settle();
         assertThat(some.got).contains("c a").allMatch("c a"::equals);
         assertThat(all.got).contains("c b1", "c b2", "c a", "c room a");

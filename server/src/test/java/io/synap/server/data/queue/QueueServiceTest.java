@@ -250,7 +250,9 @@ final class QueueServiceTest {
     @Test
     void queueCreationBeyondTheLimitIsRejected() {
         for (String queue : List.of("b", "c", "a")) {
-            assertThat(queueService.configure(text(queue), Mode.CREATE, Map.of()).number())
+            assertThat(queueService
+                            .configure(text(queue), Mode.CREATE, Map.of())
+                            .number())
                     .isEqualTo(1);
         }
         assertRefused(ErrorCode.LIMIT_REACHED, () -> queueService.configure(name, Mode.EITHER, Map.of()));

@@ -215,8 +215,8 @@ class ParallelScriptsTest {
         } finally {
             access.commit();
         }
-        Eventually.until(
-                () -> server.scripts().longRunning(ofA.getFirst().equals("FCALL")).size() == 2);
+        Eventually.until(() ->
+                server.scripts().longRunning(ofA.getFirst().equals("FCALL")).size() == 2);
     }
 
     private static boolean has(StackTraceElement[] stack, Class<?> type) {

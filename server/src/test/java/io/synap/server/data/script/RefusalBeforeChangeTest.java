@@ -1,11 +1,11 @@
 package io.synap.server.data.script;
 
-import io.synap.server.testkit.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -120,7 +120,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         String script = "redis.call('INCR', 'n') return {pcall(function() redis.CALL('XRANGE', 'r', '-', '+') return"
                 + " 'continued' end)}";
         try (var _ = server.stall()) {
-            server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            server.store()
+                    .setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             assertThat(server.eval(script.replace("CALL", "call"))).asString().startsWith("[null, HISTORYUNREADABLE");
             assertThat(server.eval(script.replace("CALL", "pcall"))).isEqualTo(List.of(1L, "continued"));
         }
@@ -161,7 +162,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         server.call("XGROUP CREATE r g 0");
         server.call("RPUSH jobs job");
         try (var _ = server.stall()) {
-            server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            server.store()
+                    .setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             for (String read : List.of("XRANGE r - +", "DUMP r", "XREADGROUP GROUP g c STREAMS r >")) {
                 String arguments = "('" + read.replace(" ", "','") + "') ";
                 for (String script : List.of(
@@ -200,7 +202,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         server.call("XREADGROUP GROUP g c COUNT 1 STREAMS r >");
         server.fill("other", EVENTS);
         try (var _ = server.stall()) {
-            server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            server.store()
+                    .setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             for (String read : List.of(
                     "XRANGE r - +",
                     "XREVRANGE r + -",

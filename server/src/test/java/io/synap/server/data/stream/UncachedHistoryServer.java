@@ -183,7 +183,9 @@ public final class UncachedHistoryServer implements AutoCloseable {
 
     /** The files that the state refers to. */
     List<Path> files() {
-        return node().engine().historyFiles().keySet().stream().map(store()::path).toList();
+        return node().engine().historyFiles().keySet().stream()
+                .map(store()::path)
+                .toList();
     }
 
     /** Lets all loads of the present files hang, as when a file is fetched from a slow member. */
@@ -203,8 +205,9 @@ public final class UncachedHistoryServer implements AutoCloseable {
                 entered.complete(null);
                 return ended;
             });
-            for (Path file :
-                    node.engine().historyFiles().keySet().stream().map(store::path).toList()) {
+            for (Path file : node.engine().historyFiles().keySet().stream()
+                    .map(store::path)
+                    .toList()) {
                 files.add(file);
                 Files.move(file, hidden(file));
             }

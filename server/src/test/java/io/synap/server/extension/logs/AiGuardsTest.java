@@ -312,7 +312,8 @@ class AiGuardsTest {
             var _ = streamed.completeOnTimeout(true, 1, TimeUnit.SECONDS);
             Thread.ofPlatform()
                     .start(() -> Eventually.until(() -> {
-                        receiver.onBodyChunk(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
+                        receiver.onBodyChunk(
+                                AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
                         return streamed.isDone();
                     }));
             return new CompletableFuture<>();

@@ -128,7 +128,8 @@ class AiProvidersTest {
         compatible | 502 | 3 | failed (502);  | <html>
         compatible | 307 | 1 | not followed   | null
         """)
-    void providerErrorIsActionableAndRetriedOnlyIfTransient(String type, int status, int calls, String says, String error) {
+    void providerErrorIsActionableAndRetriedOnlyIfTransient(
+            String type, int status, int calls, String says, String error) {
         Model model = use(type);
         String body = "{\"error\":" + error.replace('\'', '"').replace(":KEY", ":" + KEY) + "}";
         for (int i = 0; i < 3; i++) {

@@ -327,7 +327,8 @@ class RequestWindowsTest {
             }
             List<EndpointMetricsRow> rows = feed.pollChanges(SERVER.store());
             assertThat(rows).hasSize(call % 3 == 2 ? 50 : 100);
-            rows.forEach(row -> counts.put(row.endpoint().route(), row.statistics().count()));
+            rows.forEach(
+                    row -> counts.put(row.endpoint().route(), row.statistics().count()));
         }
         assertThat(counts.values()).hasSize(250).containsOnly(2L);
         assertThat(feed.pollChanges(SERVER.store())).isEmpty();

@@ -125,7 +125,8 @@ class SelfMonitoringTest {
 
     @Test
     @Tag("ci")
-    void leaderRecordsForwardedRequestsOnceAndFollowersCountLocalRequestsAsDropped(@TempDir Path folder) throws IOException {
+    void leaderRecordsForwardedRequestsOnceAndFollowersCountLocalRequestsAsDropped(@TempDir Path folder)
+            throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, "monitor.paths=[/api/v1/kv/*, /health]");
         try {
             untilAskingRarely(

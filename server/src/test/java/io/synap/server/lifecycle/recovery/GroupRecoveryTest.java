@@ -75,7 +75,9 @@ class GroupRecoveryTest {
             MemberState member = after.members().getFirst();
             assertThat(member.partitions()).containsExactly(0, 1, 2);
             assertThat(member.sessionDeadline()).isGreaterThanOrEqualTo(started + SESSION_MILLIS);
-            assertThat(topicService.groups().commit(GROUP, MEMBER, after.generation(), List.of(new PartitionOffset(2, 0))))
+            assertThat(topicService
+                            .groups()
+                            .commit(GROUP, MEMBER, after.generation(), List.of(new PartitionOffset(2, 0))))
                     .isEqualTo(before.generation());
             assertThat(topicService.partition(TOPIC, 2).nextOffset()).isZero();
         } finally {

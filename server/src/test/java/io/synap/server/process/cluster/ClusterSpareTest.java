@@ -65,7 +65,9 @@ class ClusterSpareTest {
         int next = members.write("a", "3");
         Eventually.until(() -> "OK".equals(members.call(3, "SET", "a", "4")));
         Eventually.until(() -> "4".equals(members.callItself(3, "GET", "a")));
-        assertThat(members.get(3).log()).contains("is unreachable, so this server starts a full sync").doesNotContain("this server replaces it");
+        assertThat(members.get(3).log())
+                .contains("is unreachable, so this server starts a full sync")
+                .doesNotContain("this server replaces it");
         assertThat(members.data(3).toFile().list()).noneMatch(name -> name.startsWith("damaged-"));
         members.awaitShown(next, 3, "spare");
 

@@ -37,8 +37,7 @@ interface ClusterWorkload {
                     violations.addAll(each.verify(client));
                     return true;
                 } catch (IOException e) {
-                    LoggerFactory.getLogger(ClusterWorkload.class)
-                            .info("the check is repeated: {}", e.toString());
+                    LoggerFactory.getLogger(ClusterWorkload.class).info("the check is repeated: {}", e.toString());
                     return false;
                 }
             });

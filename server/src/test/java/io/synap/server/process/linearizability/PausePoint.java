@@ -36,7 +36,8 @@ enum PausePoint {
     /** The operations of a snapshot are committed, and the member lists it in the manifest. */
     SNAPSHOT_INSTALL("io/synap/replication/snapshot/Snapshotter", "addToManifest", Target.EITHER, Trigger.SNAPSHOT),
     /** The full sync has reached an index, and the member continues there as a follower. */
-    FULL_SYNC("io/synap/server/cluster/membership/MemberFullSync", "restartAsVoter", Target.FOLLOWER, Trigger.LOST_DISK),
+    FULL_SYNC(
+            "io/synap/server/cluster/membership/MemberFullSync", "restartAsVoter", Target.FOLLOWER, Trigger.LOST_DISK),
     /** A server has read the list of voters, and asks to be added. */
     MEMBERSHIP_REQUEST(
             "io/synap/replication/raft/ClusterJoiner", "requestPromotion", Target.FOLLOWER, Trigger.LOST_DISK),

@@ -54,7 +54,8 @@ class PlantedSecretsTest {
     }
 
     @Test
-    void secretsNeverAppearInLogsResponsesDataFilesOrBackups(@TempDir Path folder) throws IOException, InterruptedException {
+    void secretsNeverAppearInLogsResponsesDataFilesOrBackups(@TempDir Path folder)
+            throws IOException, InterruptedException {
         Path data = folder.resolve("data");
         Path key = Files.writeString(folder.resolve("admin"), ADMIN + "\n");
         Path collectorKey = Files.writeString(folder.resolve("collector"), "Bearer planted-collector-key");

@@ -199,7 +199,8 @@ final class HttpNodeRoleTest {
 
     private static void askPaths(Cluster cluster, String role, List<String> wrong) throws IOException {
         for (SubscriptionRoute subscriptionRoute : TestRoutes.livePaths()) {
-            String head = "GET " + subscriptionRoute.template().replaceAll("\\{\\w+}", "999") + " HTTP/1.1\r\nHost: localhost\r\n";
+            String head = "GET " + subscriptionRoute.template().replaceAll("\\{\\w+}", "999")
+                    + " HTTP/1.1\r\nHost: localhost\r\n";
             String upgrade = subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET
                     ? "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                             + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
@@ -207,8 +208,8 @@ final class HttpNodeRoleTest {
             try (Socket socket = cluster.server.connect()) {
                 socket.getOutputStream().write((head + upgrade + "\r\n").getBytes(StandardCharsets.US_ASCII));
                 String first = new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
-                boolean refused =
-                        !cluster.expected(CommandCatalogue.get(subscriptionRoute.command())).isEmpty();
+                boolean refused = !cluster.expected(CommandCatalogue.get(subscriptionRoute.command()))
+                        .isEmpty();
                 if (first.endsWith("503") != refused) {
                     wrong.add(role + subscriptionRoute.template() + " -> " + first);
                 }

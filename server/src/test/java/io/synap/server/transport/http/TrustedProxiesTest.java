@@ -69,7 +69,8 @@ final class TrustedProxiesTest {
         X-Forwarded-Proto: gopher                             > http or https
         X-Forwarded-Host: localhost, localhost                > one value
         """)
-    void invalidForwardedHeadersAreRejectedFromProxiesAndIgnoredFromOtherPeers(String headers, String reason) throws IOException {
+    void invalidForwardedHeadersAreRejectedFromProxiesAndIgnoredFromOtherPeers(String headers, String reason)
+            throws IOException {
         assertThat(get(server, "/health", headers)).startsWith("HTTP/1.1 400").contains(reason);
         assertThat(get(direct, "/health", headers)).startsWith("HTTP/1.1 200");
     }

@@ -104,7 +104,8 @@ final class CommandAccessTest {
         List<String> sampled = samples().stream().map(List::getFirst).toList();
 
         assertThat(redisCommands()
-                        .filter(spec -> spec.writes() || (spec.keys().hasKeys() && spec.family() != CommandFamily.SCRIPT))
+                        .filter(spec ->
+                                spec.writes() || (spec.keys().hasKeys() && spec.family() != CommandFamily.SCRIPT))
                         .map(CommandSpec::redisName)
                         .filter(name -> !sampled.contains(name)))
                 .isEmpty();

@@ -99,13 +99,21 @@ public final class RespTestServer implements AutoCloseable {
         LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
         families = families(node, pubSub, liveSettings);
         server = new RespServer(
-                vertx, settings, ListenerTls.NONE, PeerTls.NONE, node, accessControl, families, () -> loopMetrics(metrics));
+                vertx,
+                settings,
+                ListenerTls.NONE,
+                PeerTls.NONE,
+                node,
+                accessControl,
+                families,
+                () -> loopMetrics(metrics));
         liveSettings.onChange(changed -> server.updateSettings(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
                 TimeUnit.SECONDS.toMillis(changed.resp().idleTimeoutSeconds()),
                 changed.resp().slowlogSlowerThanMicros(),
                 changed.resp().slowlogEntriesMax())));
-        liveSettings.onChange(changed -> node.notifications().enable(changed.pubsub().keyspaceEventFlags()));
+        liveSettings.onChange(
+                changed -> node.notifications().enable(changed.pubsub().keyspaceEventFlags()));
         port = join(server.start());
     }
 
@@ -201,7 +209,8 @@ public final class RespTestServer implements AutoCloseable {
         return with(
                 settings,
                 limits,
-                new RespDynamicSettings(connectionsMax, idleMillis, dynamicSettings.slowMicros(), dynamicSettings.slowEntriesMax()),
+                new RespDynamicSettings(
+                        connectionsMax, idleMillis, dynamicSettings.slowMicros(), dynamicSettings.slowEntriesMax()),
                 outputMax,
                 settings.outputStallMillis(),
                 settings.pushBytesMax(),

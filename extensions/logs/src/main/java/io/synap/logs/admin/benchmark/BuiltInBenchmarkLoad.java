@@ -107,7 +107,8 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
             }
             case "queue" -> {
                 var _ = queues.create(name);
-                yield List.of(new Operation("queue.cycle", loggedBytes + 2 * RECORD_OVERHEAD_BYTES, _ -> _ -> publishReceiveAndAck()));
+                yield List.of(new Operation(
+                        "queue.cycle", loggedBytes + 2 * RECORD_OVERHEAD_BYTES, _ -> _ -> publishReceiveAndAck()));
             }
             case "stream" -> {
                 rooms.create(name, RoomSettings.unchanged().keepBytes(ROOM_BYTES));

@@ -49,7 +49,8 @@ record BuiltInBenchmarkRun(
             @Nullable String verdict) {
         Result comparedTo(String run, Result earlier) {
             double slower = Math.round(1000.0 * earlier.perSecond / perSecond - 1000) / 10.0;
-            String newVerdict = slower >= 50 ? "critical" : slower >= 25 ? "regression" : slower >= 20 ? "warning" : "ok";
+            String newVerdict =
+                    slower >= 50 ? "critical" : slower >= 25 ? "regression" : slower >= 20 ? "warning" : "ok";
             return new Result(operation, count, perSecond, p50Ms, p99Ms, maxMs, run, slower, newVerdict);
         }
 
@@ -83,10 +84,13 @@ record BuiltInBenchmarkRun(
     }
 
     private Optional<Result> find(String operation) {
-        return results.stream().filter(result -> result.operation.equals(operation)).findFirst();
+        return results.stream()
+                .filter(result -> result.operation.equals(operation))
+                .findFirst();
     }
 
     BuiltInBenchmarkRun ended(String finalStatus, @Nullable String reason) {
-        return new BuiltInBenchmarkRun(id, finalStatus, startedMs, families, clients, valueBytes, durationMs, results, reason);
+        return new BuiltInBenchmarkRun(
+                id, finalStatus, startedMs, families, clients, valueBytes, durationMs, results, reason);
     }
 }

@@ -103,7 +103,8 @@ final class BuiltInBenchmarkRunner {
         }
     }
 
-    private BuiltInBenchmarkRun measure(BuiltInBenchmarkRun started, BuiltInBenchmarkLoad benchmarkLoad, ActiveRun active) {
+    private BuiltInBenchmarkRun measure(
+            BuiltInBenchmarkRun started, BuiltInBenchmarkLoad benchmarkLoad, ActiveRun active) {
         Runnable check = () -> {
             if (active.cancelled) {
                 throw new CancellationException();

@@ -49,7 +49,8 @@ final class BuiltInBenchmarkTimer {
                 Thread.ofPlatform().name("synap-benchmark-", 1).daemon().factory())) {
             try {
                 for (int i = 0; i < clients; i++) {
-                    BuiltInBenchmarkLoad.ClientLoad load = operation.clientFactory().apply(i);
+                    BuiltInBenchmarkLoad.ClientLoad load =
+                            operation.clientFactory().apply(i);
                     clientResults.add(CompletableFuture.supplyAsync(() -> warmUpAndTime(load), threads));
                 }
                 while (!clientResults.stream().allMatch(CompletableFuture::isDone)

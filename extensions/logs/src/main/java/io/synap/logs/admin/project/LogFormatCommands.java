@@ -57,7 +57,8 @@ public final class LogFormatCommands {
         handlers.add(LogFormatDescriptors.SET_FORMAT, this::set);
         handlers.add(
                 LogFormatDescriptors.LIST_FORMATS,
-                request -> ExtensionReply.of(Map.of("data", storedFormats(request).definitions())));
+                request ->
+                        ExtensionReply.of(Map.of("data", storedFormats(request).definitions())));
         handlers.add(LogFormatDescriptors.GET_FORMAT, request -> ExtensionReply.of(requestedFormat(request)));
         handlers.add(LogFormatDescriptors.DELETE_FORMAT, this::delete);
         handlers.add(LogFormatDescriptors.PREVIEW_FORMAT, this::preview);
@@ -112,12 +113,14 @@ public final class LogFormatCommands {
 
     private static Map<String, String> parseStringMap(ExtensionRequest request, Field field) {
         JsonNode argument = request.json(field);
-        if (request.has(field) && !(argument.isObject() && argument.valueStream().allMatch(JsonNode::isTextual))) {
+        if (request.has(field)
+                && !(argument.isObject() && argument.valueStream().allMatch(JsonNode::isTextual))) {
             throw ExtensionRequest.invalid(field + " must be an object of strings");
         }
         Map<String, String> pairs = new LinkedHashMap<>();
         argument.properties()
-                .forEach(property -> pairs.put(property.getKey(), property.getValue().textValue()));
+                .forEach(property ->
+                        pairs.put(property.getKey(), property.getValue().textValue()));
         return pairs;
     }
 

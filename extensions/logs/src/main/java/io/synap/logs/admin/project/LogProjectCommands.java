@@ -94,8 +94,8 @@ public final class LogProjectCommands {
 
     private ExtensionReply create(ExtensionRequest request) {
         String id = request.has(ID) ? request.text(ID) : slugify(request.text(NAME, ""));
-        LogProjectDefinition project =
-                withRequestedSettings(store.newProject(id, request.integer(MEMORY_BYTES, store.defaultMemoryBytes())), request);
+        LogProjectDefinition project = withRequestedSettings(
+                store.newProject(id, request.integer(MEMORY_BYTES, store.defaultMemoryBytes())), request);
         request.caller().require(Permission.CONFIGURE, id);
         return metadata.exclusively(() -> {
             Optional<LogProjectDefinition> existing = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
@@ -143,7 +143,8 @@ public final class LogProjectCommands {
         String id = metadata.exclusively(() -> {
             LogProjectDefinition project = hard ? getIncludingDeleted(requestedId) : metadata.project(requestedId);
             if (project.deletedMillis() == 0) {
-                metadata.put(ProjectMetadataStore.PROJECTS, project.id(), "", withDeletedMillis(project, store.nowMillis()));
+                metadata.put(
+                        ProjectMetadataStore.PROJECTS, project.id(), "", withDeletedMillis(project, store.nowMillis()));
             }
             return project.id();
         });

@@ -69,7 +69,8 @@ public final class AnomalyCommands {
                 PatternClassifier.of(store, request.project()),
                 new LogSourceNameLookup(store.metadata(), request.project())::of);
         boolean hasReadAll = scan.forEachNewestFirst(detector::add, scanDeadline);
-        AnomalyDetector.Result result = hasReadAll ? detector.result(overallDeadline) : detector.resultOfPartialScan(overallDeadline);
+        AnomalyDetector.Result result =
+                hasReadAll ? detector.result(overallDeadline) : detector.resultOfPartialScan(overallDeadline);
         return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isBehind);
     }
 

@@ -19,12 +19,14 @@ final class AnomalyDeduplicator {
 
     /** Attributes a rate change to the source if all its patterns changed, and otherwise to the pattern. */
     static List<AnomalyFinding> deduplicate(List<AnomalyFinding> findings) {
-        List<AnomalyFinding> patternFindings =
-                findings.stream().filter(candidate -> candidate.patternId() != null).toList();
+        List<AnomalyFinding> patternFindings = findings.stream()
+                .filter(candidate -> candidate.patternId() != null)
+                .toList();
         List<AnomalyFinding> sourceFindings = findings.stream()
                 .filter(candidate -> candidate.patternId() == null)
                 .filter(source -> patternFindings.stream()
-                        .noneMatch(candidate -> isPartOf(candidate, source) && excess(candidate) / excess(source) >= 0.5))
+                        .noneMatch(
+                                candidate -> isPartOf(candidate, source) && excess(candidate) / excess(source) >= 0.5))
                 .toList();
         List<AnomalyFinding> deduplicated = new ArrayList<>(sourceFindings);
         patternFindings.stream()
@@ -52,8 +54,8 @@ final class AnomalyDeduplicator {
 
     /** Returns the candidates, except rate changes that existing findings already explain. */
     static List<AnomalyFinding> notExplainedBy(List<AnomalyFinding> existing, List<AnomalyFinding> candidates) {
-        Map<String, List<AnomalyFinding>> byPattern =
-                existing.stream().collect(Collectors.groupingBy(candidate -> Objects.requireNonNullElse(candidate.patternId(), "")));
+        Map<String, List<AnomalyFinding>> byPattern = existing.stream()
+                .collect(Collectors.groupingBy(candidate -> Objects.requireNonNullElse(candidate.patternId(), "")));
         List<AnomalyFinding> sourceFindings = byPattern.getOrDefault("", List.of());
         return candidates.stream()
                 .filter(candidate -> candidate.kind() != Kind.FREQUENCY
@@ -72,7 +74,8 @@ final class AnomalyDeduplicator {
                         || finding.source() == null
                         || finding.source().equals(candidate.source()))
                 // A single first record does not explain the burst that follows it.
-                .filter(candidate -> candidate.kind() != Kind.NEW_PATTERN || candidate.observed() * 2 >= finding.observed())
+                .filter(candidate ->
+                        candidate.kind() != Kind.NEW_PATTERN || candidate.observed() * 2 >= finding.observed())
                 .anyMatch(candidate -> candidate.overlaps(finding.fromMs(), finding.toMs()));
     }
 
@@ -85,8 +88,11 @@ final class AnomalyDeduplicator {
         Map<AnomalyFinding, List<String>> leaders = new LinkedHashMap<>();
         for (AnomalyFinding candidate : ordered) {
             String pattern = candidate.patternId();
-            Group group = new Group(candidate.kind(), excess(candidate) > 0, Math.floorDiv(candidate.fromMs(), widthMillis));
-            boolean isGroupable = !candidate.concernsErrorPattern() && candidate.kind() != Kind.SESSION && candidate.kind() != Kind.VALUE;
+            Group group =
+                    new Group(candidate.kind(), excess(candidate) > 0, Math.floorDiv(candidate.fromMs(), widthMillis));
+            boolean isGroupable = !candidate.concernsErrorPattern()
+                    && candidate.kind() != Kind.SESSION
+                    && candidate.kind() != Kind.VALUE;
             List<String> related = isGroupable && pattern != null ? groups.get(group) : null;
             if (related == null) {
                 List<String> relatedIds = new ArrayList<>();

@@ -69,7 +69,8 @@ public final class AnomalyDetector {
             long windowMs,
             List<String> limitsReached) {}
 
-    static final Comparator<AnomalyFinding> ORDER = Comparator.comparing((AnomalyFinding finding) -> !finding.concernsErrorPattern())
+    static final Comparator<AnomalyFinding> ORDER = Comparator.comparing(
+                    (AnomalyFinding finding) -> !finding.concernsErrorPattern())
             .thenComparingDouble(finding -> -finding.score())
             .thenComparingLong(AnomalyFinding::fromMs)
             .thenComparing(AnomalyFinding::toString);
@@ -104,7 +105,10 @@ public final class AnomalyDetector {
 
     /** @param patternLookup tells which patterns are older than the records, and which are ignored */
     public AnomalyDetector(
-            PatternLookup patternLookup, Options options, PatternClassifier classifier, UnaryOperator<String> sourceNames) {
+            PatternLookup patternLookup,
+            Options options,
+            PatternClassifier classifier,
+            UnaryOperator<String> sourceNames) {
         this.classifier = classifier;
         services = new ServiceNameResolver(sourceNames);
         signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached);
@@ -132,7 +136,8 @@ public final class AnomalyDetector {
         // Skip rare patterns, whose variables would use up capacity without yielding enough samples.
         if (pattern != null
                 && options.kinds().contains(Kind.VALUE)
-                && patternLookup.find(pattern.id)
+                && patternLookup
+                        .find(pattern.id)
                         .map(summary -> summary.count() >= ValueOutlierDetector.VALUES_MIN)
                         .orElse(true)) {
             values.add(record, pattern);
@@ -157,7 +162,8 @@ public final class AnomalyDetector {
                 .mapToLong(service -> service.resolution.millis())
                 .max()
                 .orElse(1);
-        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, resolution, completeFromMillis, limitsReached);
+        AnomalyTimeWindows windows =
+                AnomalyTimeWindows.of(counts, options, resolution, completeFromMillis, limitsReached);
         List<AnomalyFinding> findings = signals.services.isEmpty()
                 ? AnomalyDeduplicator.grouped(patternFindings(windows, progress), windows.widthMillis())
                 : findingsWithIncidents(windows, progress);
@@ -165,8 +171,8 @@ public final class AnomalyDetector {
                 findings.stream().limit(options.limit()).toList(),
                 findings.size(),
                 findings.stream()
-                        .collect(
-                                Collectors.groupingBy(finding -> finding.kind().text(), TreeMap::new, Collectors.counting())),
+                        .collect(Collectors.groupingBy(
+                                finding -> finding.kind().text(), TreeMap::new, Collectors.counting())),
                 records,
                 windows.widthMillis(),
                 List.copyOf(limitsReached));
@@ -185,7 +191,8 @@ public final class AnomalyDetector {
                 && options.kinds().size() == Kind.values().length;
         List<AnomalyFinding> others = patternFindings(windows, progress).stream()
                 .filter(finding -> !isLearning
-                        || (records >= LEARNING_RECORDS && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
+                        || (records >= LEARNING_RECORDS
+                                && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
                 .filter(finding -> !routineFilter.matches(finding, width)
                         && incidents.stream().noneMatch(incident -> incident.explains(finding, width)))
                 .toList();
@@ -223,19 +230,26 @@ public final class AnomalyDetector {
             all.addAll(NewPatternDetector.findings(counts, patternLookup, options, windows.widthMillis()));
         }
         all.addAll(AnomalyDeduplicator.notExplainedBy(
-                all, new RateAnomalyDetector(counts, windows, options.sensitivity(), limitsReached).findings(all, progress)));
+                all,
+                new RateAnomalyDetector(counts, windows, options.sensitivity(), limitsReached)
+                        .findings(all, progress)));
         // Small changes become significant only in wider windows.
-        List<AnomalyFinding> gradual =
-                new RateAnomalyDetector(counts, windows.wider(), options.sensitivity(), limitsReached).findings(all, progress);
+        List<AnomalyFinding> gradual = new RateAnomalyDetector(
+                        counts, windows.wider(), options.sensitivity(), limitsReached)
+                .findings(all, progress);
         all.addAll(AnomalyDeduplicator.notExplainedBy(
-                all, gradual.stream().filter(finding -> finding.kind() == Kind.FREQUENCY).toList()));
+                all,
+                gradual.stream()
+                        .filter(finding -> finding.kind() == Kind.FREQUENCY)
+                        .toList()));
         all.addAll(sessions.findings(windows.startMillis(), windows.endMillis()));
         all.addAll(values.findings());
         return all.stream()
                 .filter(finding -> options.kinds().contains(finding.kind())
                         && finding.overlaps(options.fromMillis(), options.toMillis()))
                 .filter(finding -> finding.patternId() == null
-                        || !patternLookup.find(finding.patternId())
+                        || !patternLookup
+                                .find(finding.patternId())
                                 .map(PatternSummary::ignored)
                                 .orElse(false))
                 .sorted(ORDER)

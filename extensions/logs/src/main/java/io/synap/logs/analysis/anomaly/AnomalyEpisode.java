@@ -41,7 +41,10 @@ record AnomalyEpisode(int first, int last, int peak) {
     /** The size that an episode must have to stand out from the others; 0 if they do not recur. */
     static double recurrenceThreshold(List<AnomalyEpisode> episodes, IntToDoubleFunction size, double deviations) {
         return recurrenceThreshold(
-                episodes.stream().mapToDouble(episode -> size.applyAsDouble(episode.peak)).toArray(), deviations);
+                episodes.stream()
+                        .mapToDouble(episode -> size.applyAsDouble(episode.peak))
+                        .toArray(),
+                deviations);
     }
 
     static double recurrenceThreshold(double[] peaks, double deviations) {
@@ -50,6 +53,7 @@ record AnomalyEpisode(int first, int last, int peak) {
         }
         double[] logSizes = Arrays.stream(peaks).map(Math::log).toArray();
         double median = RobustStatistics.median(logSizes);
-        return Math.exp(median + Math.max(Math.log(FACTOR_MIN), deviations * RobustStatistics.spread(logSizes, median)));
+        return Math.exp(
+                median + Math.max(Math.log(FACTOR_MIN), deviations * RobustStatistics.spread(logSizes, median)));
     }
 }

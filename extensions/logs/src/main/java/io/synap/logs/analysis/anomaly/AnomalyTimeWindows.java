@@ -42,8 +42,8 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         List<LogCountBucket> buckets = counts.total.values().stream()
                 .sorted(Comparator.comparingLong(bucket -> bucket.firstMillis))
                 .toList();
-        long stray = (long)
-                (STRAY_FRACTION * (double) buckets.stream().mapToLong(bucket -> bucket.count).sum());
+        long stray = (long) (STRAY_FRACTION
+                * (double) buckets.stream().mapToLong(bucket -> bucket.count).sum());
         long low = bucketAfterSkipping(buckets, stray).firstMillis;
         long high = bucketAfterSkipping(buckets.reversed(), stray).lastMillis;
         long marginMillis = Math.max(high - low, 3_600_000);
@@ -58,7 +58,8 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         long end = inRange.getLast().lastMillis + 1;
         // Tolerate a small overlap, which also occurs when records were ingested in time order.
         if (completeFromMillis > first + (end - first) / 20) {
-            limitsReached.add("A source was read only in part, so earlier times were not examined for frequency and silence.");
+            limitsReached.add(
+                    "A source was read only in part, so earlier times were not examined for frequency and silence.");
             first = Math.min(completeFromMillis, end - 1);
         }
         long observedEnd = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
@@ -69,8 +70,10 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
                 ? options.windowMillis()
                 : Math.max(Math.min(examinedMillis / TARGET_COUNT, 3_600_000), (end - first) / (COUNT_MAX - 2));
         long widthMin = Math.max(Math.max(targetWidth, resolutionMillis), counts.bucketWidthMillis);
-        long width =
-                WIDTHS_MILLIS.stream().filter(candidate -> candidate >= widthMin).findFirst().orElse(DAY_MILLIS);
+        long width = WIDTHS_MILLIS.stream()
+                .filter(candidate -> candidate >= widthMin)
+                .findFirst()
+                .orElse(DAY_MILLIS);
         long last = Math.floorDiv(end - 1, width);
         long count = last - Math.floorDiv(first, width) + 1;
         if (count > COUNT_MAX) {

@@ -53,7 +53,8 @@ enum CausalRole {
                     + " start(?:ing|ed)|(?:started|ready|up) .{0,40}on port|startup complete|resuming normal");
     private static final Pattern KILLS = wholeWordPattern("sigkill|signal:? 9|killed|(?:code|status)[ =:]*137");
     /** Matches nonzero exit codes, except 130 (SIGINT) and 143 (SIGTERM). */
-    private static final Pattern EXITS = wholeWordPattern("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
+    private static final Pattern EXITS =
+            wholeWordPattern("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
 
     private static final Pattern CHANGES = wholeWordPattern(
             "deploy\\w*|release|version|migrat\\w+|reload\\w*|sighup|config\\w*|changed|flag|alter|drop|revoke|rotated|paus\\w+|disabled|enabled");
@@ -61,8 +62,8 @@ enum CausalRole {
             wholeWordPattern("slow ?(?:query|sql|statement|log|command)|still waiting|lock wait|lock timeout|statement"
                     + " timeout|query_time|duration(?=: .* (?:statement|execute))");
     private static final Pattern POOL = wholeWordPattern("pool\\w*|\\w+pool(?:timeout|error|exhausted)\\w*");
-    private static final Pattern PROXY =
-            wholeWordPattern("upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
+    private static final Pattern PROXY = wholeWordPattern(
+            "upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
                     + " (?:request|response)");
     private static final Pattern CALL = wholeWordPattern("\\w*time(?:d ?)?out\\w*|fetch"
             + " failed|aborterror|deadline exceeded|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"

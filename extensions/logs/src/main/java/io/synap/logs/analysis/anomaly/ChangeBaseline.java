@@ -62,16 +62,17 @@ final class ChangeBaseline {
         if (options.sensitivity() != AnomalySensitivity.HIGH) {
             TreeMap<Long, Long> detected = new TreeMap<>();
             services.forEach(service -> findRestarts(service, detected));
-            detected.forEach(
-                    (from, to) -> restarts.merge(isWithinRestart(from, from) ? restarts.lastKey() : from, to, Math::max));
+            detected.forEach((from, to) ->
+                    restarts.merge(isWithinRestart(from, from) ? restarts.lastKey() : from, to, Math::max));
             // Drop long merged intervals, so that a rollout's consecutive restarts cannot mask an outage.
             restarts.entrySet().removeIf(restart -> restart.getValue() - restart.getKey() > 3 * RESTART_MILLIS_MAX);
         }
     }
 
     private SignalTimeline union(Signal signal) {
-        return SignalSeries.union(
-                services.stream().flatMap(service -> service.seriesOf(signal).stream()).toList());
+        return SignalSeries.union(services.stream()
+                .flatMap(service -> service.seriesOf(signal).stream())
+                .toList());
     }
 
     CausalRole role(SignalSeries message) {
@@ -98,17 +99,21 @@ final class ChangeBaseline {
             SignalTimeline starts = new SignalTimeline(buckets.stream());
             for (Bucket start : buckets) {
                 long startedMillis = start.first();
-                SignalTimeline nearbyStarts =
-                        starts.slice(Math.max(startedMillis - CRASH_LOOP_WINDOW_MILLIS, startMillis + RESTART_MILLIS_MAX), startedMillis + CRASH_LOOP_WINDOW_MILLIS);
+                SignalTimeline nearbyStarts = starts.slice(
+                        Math.max(startedMillis - CRASH_LOOP_WINDOW_MILLIS, startMillis + RESTART_MILLIS_MAX),
+                        startedMillis + CRASH_LOOP_WINDOW_MILLIS);
                 SignalTimeline precedingStops = stops.slice(startedMillis - RESTART_MILLIS_MAX, startedMillis + 1);
                 long otherStarts = Arrays.stream(nearbyStarts.pauses())
                         .filter(pauseMillis -> pauseMillis > SETTLING_MILLIS)
                         .count();
                 if (otherStarts < (precedingStops.count() == 0 ? RESTARTS_MAX - 1 : RESTARTS_MAX)
                         && nearbyStarts.buckets.size() <= 4 * RESTARTS_MAX
-                        && crashes.countBetween(startedMillis - RESTART_MILLIS_MAX, startedMillis + SETTLING_MILLIS) == 0) {
+                        && crashes.countBetween(startedMillis - RESTART_MILLIS_MAX, startedMillis + SETTLING_MILLIS)
+                                == 0) {
                     detected.merge(
-                            precedingStops.count() == 0 ? startedMillis - RESTART_MILLIS_MAX / 3 : precedingStops.first() - 1000,
+                            precedingStops.count() == 0
+                                    ? startedMillis - RESTART_MILLIS_MAX / 3
+                                    : precedingStops.first() - 1000,
                             startedMillis + SETTLING_MILLIS,
                             Math::max);
                 }
@@ -123,7 +128,8 @@ final class ChangeBaseline {
     }
 
     SignalTimeline withoutRestarts(SignalTimeline events) {
-        return new SignalTimeline(events.buckets.stream().filter(bucket -> !isWithinRestart(bucket.first(), bucket.last())));
+        return new SignalTimeline(
+                events.buckets.stream().filter(bucket -> !isWithinRestart(bucket.first(), bucket.last())));
     }
 
     /** The significant, sustained rises. Failures that outlast a restart count from their first record. */
@@ -132,13 +138,15 @@ final class ChangeBaseline {
         List<SignalTimeline> steadyTraffic = restarts.isEmpty() || !isShare
                 ? traffic
                 : traffic.stream().map(this::withoutRestarts).toList();
-        for (Rise rise : new RateRiseScan(withoutRestarts(events), fromMillis, steadyTraffic, isShare).rises(evidenceMin())) {
+        for (Rise rise :
+                new RateRiseScan(withoutRestarts(events), fromMillis, steadyTraffic, isShare).rises(evidenceMin())) {
             boolean isSustained = rise.millis() >= RateRiseScan.SUSTAINED_MILLIS
                     && rise.events().bursts() >= BURSTS_MIN;
             if (rise.evidence() >= evidenceMin()
                     && (isSustained || rise.events().count() >= MASSIVE_RECORDS)) {
                 Rise extendedRise = extended(rise, events);
-                if (!detected.isEmpty() && extendedRise.from() - detected.getLast().to() <= RESTART_MILLIS_MAX) {
+                if (!detected.isEmpty()
+                        && extendedRise.from() - detected.getLast().to() <= RESTART_MILLIS_MAX) {
                     Rise first = detected.removeLast();
                     extendedRise = new Rise(
                             events.slice(first.from(), extendedRise.to()),
@@ -158,13 +166,17 @@ final class ChangeBaseline {
         long to = rise.to();
         boolean isNew = events.countBefore(from - RESTART_MILLIS_MAX) == 0
                 && 10 * rise.expected() < (double) rise.events().count();
-        for (Bucket bucket : events.slice(from - RESTART_MILLIS_MAX, from).buckets.reversed()) {
-            from = isNew || (isWithinRestart(bucket.first(), bucket.last()) && (double) (from - bucket.last()) <= gapMillisMax)
+        for (Bucket bucket :
+                events.slice(from - RESTART_MILLIS_MAX, from).buckets.reversed()) {
+            from = isNew
+                            || (isWithinRestart(bucket.first(), bucket.last())
+                                    && (double) (from - bucket.last()) <= gapMillisMax)
                     ? bucket.first()
                     : from;
         }
         for (Bucket bucket : events.slice(to, to + RESTART_MILLIS_MAX).buckets) {
-            to = (isNew || isWithinRestart(bucket.first(), bucket.last())) && (double) (bucket.first() - to) <= gapMillisMax
+            to = (isNew || isWithinRestart(bucket.first(), bucket.last()))
+                            && (double) (bucket.first() - to) <= gapMillisMax
                     ? bucket.last() + 1
                     : to;
         }
@@ -186,12 +198,15 @@ final class ChangeBaseline {
         SignalTimeline serviceRecords = service.timeline(Signal.ALL, "");
         return Math.max(
                 startMillis,
-                2 * service.timeline(Signal.ROUTINE, "").count() > serviceRecords.count() ? serviceRecords.first() : startMillis);
+                2 * service.timeline(Signal.ROUTINE, "").count() > serviceRecords.count()
+                        ? serviceRecords.first()
+                        : startMillis);
     }
 
     /** Whether records came steadily before and during a rise. */
     boolean isContinuous(Rise rise) {
-        SignalTimeline around = allRecords.slice(rise.from() - Math.max(CRASH_LOOP_WINDOW_MILLIS, rise.millis()), rise.to());
+        SignalTimeline around =
+                allRecords.slice(rise.from() - Math.max(CRASH_LOOP_WINDOW_MILLIS, rise.millis()), rise.to());
         return around.count() > 0
                 && around.first() <= rise.from() - RateRiseScan.BASELINE_MILLIS_MIN
                 && around.typicalPauseMillis() <= 2 * RESTART_MILLIS_MAX;

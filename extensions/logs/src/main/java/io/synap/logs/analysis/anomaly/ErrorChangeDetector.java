@@ -79,7 +79,10 @@ final class ErrorChangeDetector {
             }
         }
         SignalTimeline outsideRestarts = role.isCrash() ? events : baseline.withoutRestarts(events);
-        if (changes.isEmpty() && role.isFailure() && outsideRestarts.count() > 0 && isRareButNew(series, role, outsideRestarts)) {
+        if (changes.isEmpty()
+                && role.isFailure()
+                && outsideRestarts.count() > 0
+                && isRareButNew(series, role, outsideRestarts)) {
             changes.add(newChange(series, role, new Rise(outsideRestarts, 0, 0)));
         }
         return changes;
@@ -114,7 +117,9 @@ final class ErrorChangeDetector {
                 1 - errorFreeMillis / (double) (baseline.allRecords.last() + 1 - startMillis),
                 baseline.routineRecords.count() == 0
                         ? 0
-                        : 1 - baseline.routineRecords.countBefore(events.first()) / (double) baseline.routineRecords.count());
+                        : 1
+                                - baseline.routineRecords.countBefore(events.first())
+                                        / (double) baseline.routineRecords.count());
         double chance = Math.pow(lateShare, Math.min((double) events.count(), 2 * events.bursts() - 2));
         return events.last() - events.first() >= 2 * RateRiseScan.SUSTAINED_MILLIS
                 && baseline.isOngoing(events)
@@ -125,9 +130,11 @@ final class ErrorChangeDetector {
     }
 
     private boolean endsFile(SignalSeries error) {
-        if (!service.isUploaded || (error.level != LogEntryLevel.FATAL && error.exception == null)) { return false; }
-SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.count() >= ROUTINE_RECORDS_MIN
-                && routine.last() <= error.total.first();
+        if (!service.isUploaded || (error.level != LogEntryLevel.FATAL && error.exception == null)) {
+            return false;
+        }
+        SignalTimeline routine = service.timeline(Signal.ROUTINE, "");
+        return routine.count() >= ROUTINE_RECORDS_MIN && routine.last() <= error.total.first();
     }
 
     /** Returns the service's rare messages near an incident's onset. They never start an incident themselves. */
@@ -153,7 +160,8 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
                 double expected = events.countBetween(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
                         * (double) Math.max(2 * LEAD_MILLIS, nearOnset.last() - from)
                         / (double) (from - baseline.startMillis);
-                if (expected * 10 <= (double) nearOnset.count() && (expected == 0 || expected * 3 <= nearOnset.bursts())) {
+                if (expected * 10 <= (double) nearOnset.count()
+                        && (expected == 0 || expected * 3 <= nearOnset.bursts())) {
                     SignalChange change = newChange(series, role, new Rise(nearOnset, expected, 0));
                     change.startsIncident = false;
                     changes.add(change);
@@ -195,7 +203,8 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
             SignalTimeline starts = baseline.messages(service, CausalRole.START);
             return new SignalTimeline(series.timeline().buckets.stream()
                     .filter(bucket ->
-                            starts.countBetween(bucket.first(), bucket.last() + ChangeBaseline.RESTART_MILLIS_MAX) == 0));
+                            starts.countBetween(bucket.first(), bucket.last() + ChangeBaseline.RESTART_MILLIS_MAX)
+                                    == 0));
         }
         boolean isExplainedByRestart = role == CausalRole.FAILED_CALL
                 || role == CausalRole.RELAYED_FAILURE
@@ -229,7 +238,8 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
         change.explanation = service.name + " logged " + subject
                 + (change.records == 1
                         ? " once"
-                        : " " + change.records + " times" + (rise.millis() > 1000 ? " in " + change.formatDuration() : ""))
+                        : " " + change.records + " times"
+                                + (rise.millis() > 1000 ? " in " + change.formatDuration() : ""))
                 + (kind == Kind.NEW_PATTERN
                         ? ", and never before."
                         : rise.expected() == 0

@@ -60,8 +60,9 @@ final class IncidentDetector {
         allChanges.removeIf(this::isIgnored);
         allChanges.sort(Comparator.comparingLong(candidate -> candidate.fromMillis));
         List<List<SignalChange>> groups = new ArrayList<>();
-        for (SignalChange change :
-                allChanges.stream().filter(candidate -> candidate.startsIncident).toList()) {
+        for (SignalChange change : allChanges.stream()
+                .filter(candidate -> candidate.startsIncident)
+                .toList()) {
             if (groups.isEmpty()
                     || change.fromMillis
                             > Math.min(
@@ -75,8 +76,8 @@ final class IncidentDetector {
             groups.getLast().add(change);
         }
         groups.removeIf(group -> end(group) <= baseline.options.fromMillis());
-        groups.sort(Comparator.comparingDouble(
-                group -> -group.stream().mapToDouble(IncidentDetector::magnitude).sum()));
+        groups.sort(Comparator.comparingDouble(group ->
+                -group.stream().mapToDouble(IncidentDetector::magnitude).sum()));
         if (groups.size() > INCIDENTS_MAX) {
             limitsReached.add("Only the " + INCIDENTS_MAX + " largest incidents are listed.");
         }
@@ -142,8 +143,8 @@ final class IncidentDetector {
         for (ErrorChangeDetector detector : errorDetectors) {
             // Merge a service's rare messages, such as its shutdown lines, into one finding.
             List<SignalChange> rare = detector.rareMessagesAround(onset, end).stream()
-                    .filter(candidate ->
-                            !isIgnored(candidate) && changes.stream().noneMatch(other -> other.series == candidate.series))
+                    .filter(candidate -> !isIgnored(candidate)
+                            && changes.stream().noneMatch(other -> other.series == candidate.series))
                     .sorted(Comparator.comparingDouble(candidate -> -weight(candidate, onset, sustained)))
                     .toList();
             rare.forEach(candidate -> rare.getFirst().patternIds.add(candidate.series.patternId));
@@ -163,7 +164,10 @@ final class IncidentDetector {
         List<AnomalyFinding> findings = new ArrayList<>();
         for (SignalChange change : ranked) {
             findings.add(change.toFinding(
-                    number, began, seenServices.add(change.service) ? precedingLines(change) : List.of(), baseline.patternLookup));
+                    number,
+                    began,
+                    seenServices.add(change.service) ? precedingLines(change) : List.of(),
+                    baseline.patternLookup));
         }
         return new LogIncident(began, end, findings);
     }
@@ -239,15 +243,16 @@ final class IncidentDetector {
      * exempt.
      */
     private static double coincidencePenalty(SignalChange change, long onset, List<SignalChange> allChanges) {
-        long until =
-                Math.max(change.toMillis + ErrorChangeDetector.LEAD_MILLIS, end(allChanges) - ErrorChangeDetector.LEAD_MILLIS);
-        boolean isLastBeforeSilence = change.service.timeline(Signal.ROUTINE, "").countBetween(change.toMillis + 5000, until) == 0
-                && (change.role == CausalRole.STOP
-                        || (change.role.isFailure()
-                                && allChanges.stream()
-                                        .anyMatch(other -> other.service == change.service
-                                                && other.role == CausalRole.SILENT_SERVICE
-                                                && other.example.last() - change.toMillis < 1000)));
+        long until = Math.max(
+                change.toMillis + ErrorChangeDetector.LEAD_MILLIS, end(allChanges) - ErrorChangeDetector.LEAD_MILLIS);
+        boolean isLastBeforeSilence =
+                change.service.timeline(Signal.ROUTINE, "").countBetween(change.toMillis + 5000, until) == 0
+                        && (change.role == CausalRole.STOP
+                                || (change.role.isFailure()
+                                        && allChanges.stream()
+                                                .anyMatch(other -> other.service == change.service
+                                                        && other.role == CausalRole.SILENT_SERVICE
+                                                        && other.example.last() - change.toMillis < 1000)));
         if (isLastBeforeSilence) {
             return 0;
         }
@@ -295,7 +300,8 @@ final class IncidentDetector {
             // The service is blocked on a dependency, so this change is a symptom.
             weight -= 1;
         }
-        return weight - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other)) ? 0.6 : 0);
+        return weight
+                - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other)) ? 0.6 : 0);
     }
 
     private static boolean isSilentServer(SignalChange change) {
@@ -347,7 +353,8 @@ final class IncidentDetector {
         return change.service.seriesOf(Signal.MESSAGE).stream()
                 .filter(candidate -> candidate != change.series
                         && candidate.timeline().countBefore(from)
-                                <= (baseline.role(candidate).isFailure() || baseline.role(candidate) == CausalRole.ROUTINE
+                                <= (baseline.role(candidate).isFailure()
+                                                || baseline.role(candidate) == CausalRole.ROUTINE
                                         ? 0
                                         : 3))
                 .sorted(Comparator.comparing(candidate -> baseline.role(candidate) != CausalRole.RECONFIGURATION))

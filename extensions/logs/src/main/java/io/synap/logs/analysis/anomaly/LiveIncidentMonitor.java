@@ -151,13 +151,16 @@ public final class LiveIncidentMonitor {
                 boolean backwards = forwardOffset >= room.nextOffset();
                 EventPage<byte[]> page = rooms.records()
                         .read(new ReadOptions(
-                                From.offset(backwards ? backwardOffset : forwardOffset), PAGE_EVENTS, Duration.ZERO, backwards));
+                                From.offset(backwards ? backwardOffset : forwardOffset),
+                                PAGE_EVENTS,
+                                Duration.ZERO,
+                                backwards));
                 List<RoomEvent<byte[]>> events = page.events();
                 events.stream()
                         .flatMap(event -> query.matching(event).stream())
                         .filter(record -> !record.entry().continuation())
-                        .forEach(
-                                record -> signals.add(record.withPattern(patternLookup.idOf(record.patternId())), services.of(record)));
+                        .forEach(record -> signals.add(
+                                record.withPattern(patternLookup.idOf(record.patternId())), services.of(record)));
                 if (backwards) {
                     boolean hasMore = page.more()
                             && !events.isEmpty()

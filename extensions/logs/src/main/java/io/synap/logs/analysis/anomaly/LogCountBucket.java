@@ -35,7 +35,8 @@ final class LogCountBucket {
         count += records;
         lastMillis = Math.max(lastMillis, last);
         if (first < firstMillis
-                || (first == firstMillis && (exampleBatch.equals(batch) ? exampleIndex < index : exampleBatch.compareTo(batch) < 0))) {
+                || (first == firstMillis
+                        && (exampleBatch.equals(batch) ? exampleIndex < index : exampleBatch.compareTo(batch) < 0))) {
             firstMillis = first;
             batch = exampleBatch;
             index = exampleIndex;

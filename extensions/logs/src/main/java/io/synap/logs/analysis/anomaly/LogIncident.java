@@ -26,12 +26,13 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
     /** Whether the incident continues up to the last record. */
     public boolean isOngoing() {
         return findings.stream()
-                .anyMatch(finding -> finding.change() != null && finding.change().ongoing());
+                .anyMatch(
+                        finding -> finding.change() != null && finding.change().ongoing());
     }
 
     public boolean hasPattern(String id) {
         return findings.stream()
-                .anyMatch(finding ->
-                        id.equals(finding.patternId()) || finding.relatedPatternIds().contains(id));
+                .anyMatch(finding -> id.equals(finding.patternId())
+                        || finding.relatedPatternIds().contains(id));
     }
 }

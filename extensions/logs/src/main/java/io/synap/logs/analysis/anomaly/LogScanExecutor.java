@@ -68,7 +68,8 @@ public final class LogScanExecutor {
                 return ExtensionReply.of(withPermit(
                         scanPermit,
                         WAIT_MAX,
-                        () -> runWithinHeapLimit(request.project(), Duration.ZERO, () -> calculation.run(request, timeout))));
+                        () -> runWithinHeapLimit(
+                                request.project(), Duration.ZERO, () -> calculation.run(request, timeout))));
             } finally {
                 admissionPermits.release();
             }
@@ -96,7 +97,8 @@ public final class LogScanExecutor {
     }
 
     /** The JSON of a result, with the limits that it has reached. */
-    public static ObjectNode toResponse(Object result, Collection<String> limits, boolean hasReadAll, boolean isBehind) {
+    public static ObjectNode toResponse(
+            Object result, Collection<String> limits, boolean hasReadAll, boolean isBehind) {
         List<String> limitsReached = new ArrayList<>();
         if (!hasReadAll) {
             limitsReached.add("The time ended before the oldest records were read.");

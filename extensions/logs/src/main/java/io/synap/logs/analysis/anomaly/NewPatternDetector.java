@@ -50,11 +50,14 @@ final class NewPatternDetector {
                 halfwayIndex++;
             }
             // Patterns that appear in the same window do not count toward each other's baseline.
-            while (earlierPatterns < i && patterns.get(earlierPatterns).total.firstMillis < pattern.total.firstMillis - widthMillis) {
+            while (earlierPatterns < i
+                    && patterns.get(earlierPatterns).total.firstMillis < pattern.total.firstMillis - widthMillis) {
                 earlierPatterns++;
             }
-            long seenMillis =
-                    patternLookup.find(pattern.id).map(PatternSummary::firstSeenMs).orElse(Long.MAX_VALUE);
+            long seenMillis = patternLookup
+                    .find(pattern.id)
+                    .map(PatternSummary::firstSeenMs)
+                    .orElse(Long.MAX_VALUE);
             double recordsPerNewPattern = (double) recordsSeen / 2 / (Math.max(0, earlierPatterns - halfwayIndex) + 1);
             double threshold = threshold(pattern.level, options.sensitivity());
             // A rare pattern that recurs can start late by chance.
@@ -67,7 +70,12 @@ final class NewPatternDetector {
                     && pattern.total.firstMillis >= options.fromMillis()
                     && recordsPerNewPattern >= threshold
                     && seenMillis >= pattern.total.firstMillis) {
-                findings.add(finding(pattern, firstBurst(pattern, widthMillis), recordsSeen, recordsPerNewPattern, options.sensitivity()));
+                findings.add(finding(
+                        pattern,
+                        firstBurst(pattern, widthMillis),
+                        recordsSeen,
+                        recordsPerNewPattern,
+                        options.sensitivity()));
             }
         }
         return findings;
@@ -101,7 +109,11 @@ final class NewPatternDetector {
     }
 
     static AnomalyFinding finding(
-            LogCountSeries pattern, LogCountBucket burst, long recordsBefore, double recordsPerNewPattern, AnomalySensitivity sensitivity) {
+            LogCountSeries pattern,
+            LogCountBucket burst,
+            long recordsBefore,
+            double recordsPerNewPattern,
+            AnomalySensitivity sensitivity) {
         double threshold = threshold(pattern.level, sensitivity);
         return pattern.finding(
                 Kind.NEW_PATTERN,
@@ -111,7 +123,8 @@ final class NewPatternDetector {
                 burst,
                 "None of the " + recordsBefore
                         + " earlier records has this pattern. At that time a new pattern appeared once in "
-                        + AnomalyTextFormat.number(recordsPerNewPattern) + " records; for the level " + pattern.level.text()
+                        + AnomalyTextFormat.number(recordsPerNewPattern) + " records; for the level "
+                        + pattern.level.text()
                         + ", once in " + AnomalyTextFormat.number(threshold) + " or less often is unusual.");
     }
 }

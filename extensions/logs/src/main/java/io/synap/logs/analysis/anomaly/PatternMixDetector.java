@@ -43,8 +43,9 @@ final class PatternMixDetector {
                 logRatios[window] += count * Math.log(count / mean);
                 double surprise = Math.signum(count - mean) * RobustStatistics.surprise(count, mean);
                 TopPattern top = topPatterns[window];
-                topPatterns[window] =
-                        top == null || surprise > top.surprise() ? new TopPattern(pattern, buckets[window], surprise) : top;
+                topPatterns[window] = top == null || surprise > top.surprise()
+                        ? new TopPattern(pattern, buckets[window], surprise)
+                        : top;
             }
         }
     }
@@ -68,7 +69,8 @@ final class PatternMixDetector {
         double median = RobustStatistics.median(roots);
         double samplingSpread = Math.sqrt(2.0 / 9 / Math.max(1, median));
         double deviations = sensitivity.deviations(busyWindows.length) + 1;
-        double thresholdRoot = Math.max(1, median) + deviations * Math.max(samplingSpread, RobustStatistics.spread(roots, median));
+        double thresholdRoot =
+                Math.max(1, median) + deviations * Math.max(samplingSpread, RobustStatistics.spread(roots, median));
         double[] scores = Arrays.stream(distances)
                 .map(distance -> (Math.cbrt(distance) - median) / (thresholdRoot - median))
                 .toArray();
@@ -79,7 +81,8 @@ final class PatternMixDetector {
         List<AnomalyFinding> findings = new ArrayList<>();
         for (AnomalyEpisode episode : episodes) {
             TopPattern top = topPatterns[episode.peak()];
-            Measure measure = new Measure(scores[episode.peak()], distances[episode.peak()], Math.pow(median, 3), threshold);
+            Measure measure =
+                    new Measure(scores[episode.peak()], distances[episode.peak()], Math.pow(median, 3), threshold);
             if (top != null && measure.observed() >= threshold) {
                 findings.add(top.pattern()
                         .finding(

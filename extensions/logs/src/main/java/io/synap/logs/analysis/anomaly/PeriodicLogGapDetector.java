@@ -48,7 +48,8 @@ final class PeriodicLogGapDetector {
                 .filter(pause -> Math.abs(pause - interval) <= interval / 10)
                 .count();
         // With a shorter interval, two runs can be in neighbouring windows and look like one.
-        if (interval < 3 * windows.widthMillis() || regularPauses < Math.max(RUNS_MIN - 1, REGULAR_FRACTION_MIN * pauses.length)) {
+        if (interval < 3 * windows.widthMillis()
+                || regularPauses < Math.max(RUNS_MIN - 1, REGULAR_FRACTION_MIN * pauses.length)) {
             return List.of();
         }
         // A pause that recurs, such as a weekend, belongs to the schedule.

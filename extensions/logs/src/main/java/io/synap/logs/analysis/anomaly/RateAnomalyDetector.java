@@ -36,14 +36,19 @@ final class RateAnomalyDetector {
     private final double deviations;
 
     RateAnomalyDetector(
-            TimeBucketCounts counts, AnomalyTimeWindows windows, AnomalySensitivity sensitivity, Set<String> limitsReached) {
+            TimeBucketCounts counts,
+            AnomalyTimeWindows windows,
+            AnomalySensitivity sensitivity,
+            Set<String> limitsReached) {
         this.windows = windows;
         this.limitsReached = limitsReached;
         this.sensitivity = sensitivity;
         localWindowNumbers = windows.localWindowNumbers();
         totalCounts = counts(windows.buckets(counts.total));
-        List<LogCountSeries> candidates = Stream.concat(counts.sources.values().stream(), counts.patterns.values().stream())
-                .filter(series -> series.buckets != null && series.total.count >= RECORDS_MIN && windows.count() >= WINDOWS_MIN)
+        List<LogCountSeries> candidates = Stream.concat(
+                        counts.sources.values().stream(), counts.patterns.values().stream())
+                .filter(series ->
+                        series.buckets != null && series.total.count >= RECORDS_MIN && windows.count() >= WINDOWS_MIN)
                 .sorted(Comparator.comparing(LogCountSeries::isError)
                         .thenComparingLong(series -> series.total.count)
                         .thenComparing(series -> series.id)
@@ -59,7 +64,9 @@ final class RateAnomalyDetector {
     }
 
     private static double[] counts(LogCountBucket[] buckets) {
-        return Arrays.stream(buckets).mapToDouble(bucket -> (double) bucket.count).toArray();
+        return Arrays.stream(buckets)
+                .mapToDouble(bucket -> (double) bucket.count)
+                .toArray();
     }
 
     /** @param existing findings that are already reported and must not be duplicated */
@@ -72,10 +79,12 @@ final class RateAnomalyDetector {
                 return AnomalyDeduplicator.deduplicate(findings);
             }
             LogCountBucket[] buckets = windows.buckets(series.buckets);
-            SeasonalBaseline baseline = new SeasonalBaseline(counts(buckets), localWindowNumbers, windows.widthMillis());
+            SeasonalBaseline baseline =
+                    new SeasonalBaseline(counts(buckets), localWindowNumbers, windows.widthMillis());
             addRateChanges(series, buckets, baseline, 1, findings);
             addRateChanges(series, buckets, baseline, -1, findings);
-            List<AnomalyFinding> missedRuns = PeriodicLogGapDetector.missedRuns(series, buckets, sourceCounts(series), windows);
+            List<AnomalyFinding> missedRuns =
+                    PeriodicLogGapDetector.missedRuns(series, buckets, sourceCounts(series), windows);
             findings.addAll(missedRuns);
             if (missedRuns.isEmpty()) {
                 addSilences(series, buckets, baseline, findings);
@@ -87,7 +96,8 @@ final class RateAnomalyDetector {
         List<AnomalyFinding> all = new ArrayList<>(withoutUsualBursts(AnomalyDeduplicator.deduplicate(findings)));
         mix.findings(sensitivity).stream()
                 .filter(finding -> Stream.concat(findings.stream(), existing.stream())
-                        .noneMatch(other -> other.patternId() != null && other.overlaps(finding.fromMs(), finding.toMs())))
+                        .noneMatch(
+                                other -> other.patternId() != null && other.overlaps(finding.fromMs(), finding.toMs())))
                 .forEach(all::add);
         return all;
     }
@@ -220,7 +230,8 @@ final class RateAnomalyDetector {
             // The burst size is only estimated from the variance, so ignore it for an extreme gap.
             double burstSize = (double) (end - before.lastMillis) >= extremePauseMillis ? 1 : baseline.burstSize();
             double threshold = Math.max(deviations * deviations * 0.75 * burstSize, PAUSE_FACTOR * pause);
-            if (missingRecords[i] >= threshold && isReportableSilence(series, i + 1 == active.length, active, buckets.length)) {
+            if (missingRecords[i] >= threshold
+                    && isReportableSilence(series, i + 1 == active.length, active, buckets.length)) {
                 findings.add(series.finding(
                         Kind.SILENCE,
                         before.lastMillis + 1,

@@ -95,7 +95,8 @@ final class RateRiseScan {
     private void resetBaseline() {
         Arrays.setAll(baselineExposure, dimension -> exposureAtStart[dimension].clone());
         for (int i = 0; i < bucketCount; i++) {
-            baselineCounts[i + 1] = baselineCounts[i] + (double) events.buckets.get(i).count();
+            baselineCounts[i + 1] =
+                    baselineCounts[i] + (double) events.buckets.get(i).count();
         }
     }
 
@@ -116,8 +117,9 @@ final class RateRiseScan {
                             <= Math.max(SUSTAINED_MILLIS, Math.min(millis(interval), millis(joined.getLast())));
             joined.add(continues ? new Interval(joined.removeLast().first, interval.last, 0) : interval);
         }
-        SignalTimeline baselineEvents = new SignalTimeline(
-                IntStream.range(0, bucketCount).filter(i -> excludedCounts[i] == excludedCounts[i + 1]).mapToObj(events.buckets::get));
+        SignalTimeline baselineEvents = new SignalTimeline(IntStream.range(0, bucketCount)
+                .filter(i -> excludedCounts[i] == excludedCounts[i + 1])
+                .mapToObj(events.buckets::get));
         // Return weak intervals outside any rise to the baseline. Otherwise a rare, steady error would have no
         // baseline.
         resetBaseline();
@@ -129,7 +131,9 @@ final class RateRiseScan {
             }
         }
         return rises.stream()
-                .filter(rise -> !recurs(rise, rises) && differsFromAllEarlier(rise) && exceedsEarlierPeaks(rise, baselineEvents))
+                .filter(rise -> !recurs(rise, rises)
+                        && differsFromAllEarlier(rise)
+                        && exceedsEarlierPeaks(rise, baselineEvents))
                 .toList();
     }
 
@@ -171,12 +175,18 @@ final class RateRiseScan {
 
     /** Returns the interval's exposure relative to the baseline's, or 0 if there is no baseline. */
     private double exposure(int first, int last, double count) {
-        double ratio = isShare ? 0 : Math.max(SUSTAINED_MILLIS, exposureAtEnd[0][last] - exposureAtStart[0][first]) / baselineExposure[0][first];
+        double ratio = isShare
+                ? 0
+                : Math.max(SUSTAINED_MILLIS, exposureAtEnd[0][last] - exposureAtStart[0][first])
+                        / baselineExposure[0][first];
         for (int dimension = 1; dimension < exposureAtStart.length; dimension++) {
             if (baselineExposure[dimension][first] >= (isShare ? REQUESTS_MIN : TRAFFIC_MIN)) {
                 ratio = Math.max(
                         ratio,
-                        Math.max(isShare ? count : 0, exposureAtEnd[dimension][last] - exposureAtStart[dimension][first]) / baselineExposure[dimension][first]);
+                        Math.max(
+                                        isShare ? count : 0,
+                                        exposureAtEnd[dimension][last] - exposureAtStart[dimension][first])
+                                / baselineExposure[dimension][first]);
             }
         }
         return ratio;
@@ -197,7 +207,8 @@ final class RateRiseScan {
             excludedCounts[i] += end - interval.first;
             baselineCounts[i] -= counts[end] - counts[interval.first];
             for (int dimension = 0; dimension < exposureAtStart.length && i < bucketCount; dimension++) {
-                baselineExposure[dimension][i] -= exposureAtEnd[dimension][end - 1] - exposureAtStart[dimension][interval.first];
+                baselineExposure[dimension][i] -=
+                        exposureAtEnd[dimension][end - 1] - exposureAtStart[dimension][interval.first];
             }
         }
     }
@@ -209,7 +220,9 @@ final class RateRiseScan {
         // Independent events have half as many bursts as records.
         double independent = Math.min(1, (2 * inside.bursts() - 1) / count);
         return new Rise(
-                inside, baselineCounts[interval.first] * exposure, independent * evidence(interval.first, interval.last));
+                inside,
+                baselineCounts[interval.first] * exposure,
+                independent * evidence(interval.first, interval.last));
     }
 
     /** Whether similar rises recur from the start of the log: three periodically, or five at any interval. */
@@ -241,7 +254,9 @@ final class RateRiseScan {
     private static boolean exceedsEarlierPeaks(Rise rise, SignalTimeline baselineEvents) {
         return baselineEvents.buckets.stream()
                 .filter(bucket -> bucket.first() < rise.from())
-                .allMatch(bucket -> 1.5 * baselineEvents.countBetween(bucket.first(), Math.min(rise.from(), bucket.first() + rise.millis()))
+                .allMatch(bucket -> 1.5
+                                * baselineEvents.countBetween(
+                                        bucket.first(), Math.min(rise.from(), bucket.first() + rise.millis()))
                         <= (double) rise.events.count());
     }
 }

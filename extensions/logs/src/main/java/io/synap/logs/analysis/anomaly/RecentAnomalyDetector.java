@@ -122,8 +122,8 @@ public final class RecentAnomalyDetector {
         Stream<AnomalyFinding> changes = new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
                 .findings(newPatternFindings, share -> true).stream()
                         .filter(finding -> finding.toMs() > fromMillis && !alsoOccurredYesterday(finding))
-                        .filter(finding ->
-                                newPatternFindings.stream().noneMatch(other -> Objects.equals(other.patternId(), finding.patternId())));
+                        .filter(finding -> newPatternFindings.stream()
+                                .noneMatch(other -> Objects.equals(other.patternId(), finding.patternId())));
         return Stream.of(newPatternFindings.stream(), changes, projectSilences(counts, windows))
                 .flatMap(stream -> stream)
                 .sorted(AnomalyDetector.ORDER)
@@ -144,7 +144,8 @@ public final class RecentAnomalyDetector {
         return new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
                 .findings(List.of(), share -> true).stream()
                         .filter(finding -> finding.kind() == Kind.SILENCE && finding.toMs() > fromMillis)
-                        .filter(finding -> finding.toMs() - finding.fromMs() >= SHIPPER_LAG_MILLIS_MAX && !alsoOccurredYesterday(finding));
+                        .filter(finding -> finding.toMs() - finding.fromMs() >= SHIPPER_LAG_MILLIS_MAX
+                                && !alsoOccurredYesterday(finding));
     }
 
     private static LogCountSeries series(PatternSummary pattern) {
@@ -160,15 +161,20 @@ public final class RecentAnomalyDetector {
                 .toList();
         double recordsPerNewPattern = (double) recordsBefore
                 / (double) (1
-                        + afterWarmUp.stream().filter(pattern -> firstSeenMillis(pattern) < fromMillis).count());
+                        + afterWarmUp.stream()
+                                .filter(pattern -> firstSeenMillis(pattern) < fromMillis)
+                                .count());
         return afterWarmUp.stream()
                 .filter(pattern -> firstSeenMillis(pattern) >= fromMillis)
                 .<AnomalyFinding>mapMulti((pattern, out) -> {
                     LogCountSeries series = series(pattern);
-                    series.total.add(pattern.count(), firstSeenMillis(pattern), Objects.requireNonNullElse(pattern.lastSeenMs(), nowMillis));
+                    series.total.add(
+                            pattern.count(),
+                            firstSeenMillis(pattern),
+                            Objects.requireNonNullElse(pattern.lastSeenMs(), nowMillis));
                     if (recordsPerNewPattern >= NewPatternDetector.threshold(series.level, sensitivity)) {
-                        out.accept(
-                                NewPatternDetector.finding(series, series.total, recordsBefore, recordsPerNewPattern, sensitivity));
+                        out.accept(NewPatternDetector.finding(
+                                series, series.total, recordsBefore, recordsPerNewPattern, sensitivity));
                     }
                 })
                 .sorted(AnomalyDetector.ORDER)
@@ -184,10 +190,12 @@ public final class RecentAnomalyDetector {
     private boolean alsoOccurredYesterday(AnomalyFinding finding) {
         List<PatternActivity> patterns = finding.patternId() == null
                 ? List.copyOf(activePatterns.values())
-                : Optional.ofNullable(activePatterns.get(finding.patternId())).stream().toList();
+                : Optional.ofNullable(activePatterns.get(finding.patternId())).stream()
+                        .toList();
         long hour = Math.ceilDiv(finding.fromMs() - AnomalyTimeWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS)
                 * HOUR_MILLIS;
-        if (patterns.stream().allMatch(activity -> firstSeenMillis(activity.pattern()) > hour) || finding.kind() == Kind.MIX) {
+        if (patterns.stream().allMatch(activity -> firstSeenMillis(activity.pattern()) > hour)
+                || finding.kind() == Kind.MIX) {
             return false;
         }
         double perMinute = patterns.stream()

@@ -60,8 +60,8 @@ final class RequestChangeDetector {
             SignalTimeline requests = service.timeline(Signal.REQUESTS, series.key.route());
             if (requests.count() > 0) {
                 baseline.rises(series.timeline(), requests.first(), List.of(requests), true).stream()
-                        .filter(candidate ->
-                                statusClass == 5 || (baseline.persists(candidate) && displacesSuccesses(candidate, requests)))
+                        .filter(candidate -> statusClass == 5
+                                || (baseline.persists(candidate) && displacesSuccesses(candidate, requests)))
                         .forEach(candidate -> rises.add(new StatusRise(series, candidate)));
             }
         }
@@ -94,8 +94,9 @@ final class RequestChangeDetector {
     private SignalChange statusChange(List<StatusRise> rises, List<SignalSeries> statusSeries, long to) {
         StatusRise first = rises.getFirst();
         long from = first.rise.from();
-        SortedSet<Integer> codes =
-                rises.stream().map(candidate -> candidate.series.key.code()).collect(Collectors.toCollection(TreeSet::new));
+        SortedSet<Integer> codes = rises.stream()
+                .map(candidate -> candidate.series.key.code())
+                .collect(Collectors.toCollection(TreeSet::new));
         Map<String, Double> failures = new TreeMap<>();
         Map<String, Double> earlierFailures = new HashMap<>();
         boolean isServerError = codes.first() >= 500;
@@ -120,7 +121,9 @@ final class RequestChangeDetector {
                 .sorted(Comparator.comparingDouble(candidate -> -failures.getOrDefault(candidate, 0.0)))
                 .toList();
         boolean isSingleRoute = routes.size() == 1
-                && (rises.stream().noneMatch(candidate -> candidate.series.key.route().isEmpty())
+                && (rises.stream()
+                                .noneMatch(candidate ->
+                                        candidate.series.key.route().isEmpty())
                         || failures.getOrDefault(routes.getFirst(), 0.0)
                                 >= ROUTE_SHARE * failures.getOrDefault("", 0.0));
         change.route = isSingleRoute ? routes.getFirst() : "";
@@ -132,8 +135,10 @@ final class RequestChangeDetector {
         change.records = Math.round(failed);
         change.level = isServerError ? LogEntryLevel.ERROR : LogEntryLevel.WARN;
         change.isOngoing = rises.stream().anyMatch(candidate -> baseline.isOngoing(candidate.rise.events()));
-        double evidence =
-                rises.stream().mapToDouble(candidate -> candidate.rise.evidence()).max().orElseThrow();
+        double evidence = rises.stream()
+                .mapToDouble(candidate -> candidate.rise.evidence())
+                .max()
+                .orElseThrow();
         change.measure = new Measure(
                 Math.sqrt(evidence / baseline.evidenceMin()),
                 share,
@@ -141,7 +146,8 @@ final class RequestChangeDetector {
                 Math.min(share, RateRiseScan.FACTOR_MIN * usual));
         change.explanation = service.name + " answered " + change.records + " requests"
                 + (isSingleRoute ? " for " + change.route : "") + " with status "
-                + codes.stream().map(String::valueOf).collect(Collectors.joining(" or ")) + " in " + change.formatDuration()
+                + codes.stream().map(String::valueOf).collect(Collectors.joining(" or ")) + " in "
+                + change.formatDuration()
                 + ": " + percent(share) + ", against " + percent(usual) + " before."
                 + (isSingleRoute ? "" : routeList(routes));
         return change;
@@ -161,8 +167,8 @@ final class RequestChangeDetector {
     private List<SignalChange> latencyChanges() {
         Map<List<String>, List<SignalSeries>> histograms = service.seriesOf(Signal.DURATION).stream()
                 .sorted(Comparator.comparingInt(candidate -> candidate.key.code()))
-                .collect(Collectors.groupingBy(
-                        candidate -> List.of(candidate.key.route(), candidate.key.patternId(), candidate.key.detail())));
+                .collect(Collectors.groupingBy(candidate ->
+                        List.of(candidate.key.route(), candidate.key.patternId(), candidate.key.detail())));
         List<SignalChange> remaining = histograms.values().stream()
                 .flatMap(bands -> slowdowns(bands).stream())
                 .sorted(Comparator.comparing((SignalChange candidate) -> !candidate.startsIncident)
@@ -172,8 +178,8 @@ final class RequestChangeDetector {
         while (!remaining.isEmpty()) {
             SignalChange best = remaining.getFirst();
             List<SignalChange> overlapping = remaining.stream()
-                    .filter(candidate ->
-                            candidate.overlaps(best) && candidate.series.key.patternId().equals(best.series.key.patternId()))
+                    .filter(candidate -> candidate.overlaps(best)
+                            && candidate.series.key.patternId().equals(best.series.key.patternId()))
                     .toList();
             List<String> routes = overlapping.stream()
                     .map(candidate -> candidate.route)
@@ -202,8 +208,8 @@ final class RequestChangeDetector {
             for (Rise rise : baseline.rises(SignalSeries.union(slow), all.first(), List.of(all), true)) {
                 double usual = median(bands, Long.MIN_VALUE, rise.from());
                 double typical = median(slow, rise.from(), rise.to());
-                double share =
-                        Math.min(1, (double) rise.events().count() / Math.max(1, all.countBetween(rise.from(), rise.to())));
+                double share = Math.min(
+                        1, (double) rise.events().count() / Math.max(1, all.countBetween(rise.from(), rise.to())));
                 if (share < AFFECTED_SHARE_MIN || typical < RateRiseScan.FACTOR_MIN * usual) {
                     continue;
                 }

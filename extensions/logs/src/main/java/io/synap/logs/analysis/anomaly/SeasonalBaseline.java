@@ -47,8 +47,9 @@ final class SeasonalBaseline {
         windowsPerDay = AnomalyTimeWindows.DAY_MILLIS / widthMillis;
         int lifetimeWindows = active.length == 0 ? 0 : active[active.length - 1] - active[0] + 1;
         // A rare pattern starts late by chance, and a daily one in the morning.
-        boolean limitToLifetime =
-                lifetimeWindows >= LIFETIME_WINDOWS_MIN && active.length >= LIFETIME_WINDOWS_MIN && (lifetimeWindows < windowsPerDay || lifetimeWindows < counts.length - 2 * windowsPerDay);
+        boolean limitToLifetime = lifetimeWindows >= LIFETIME_WINDOWS_MIN
+                && active.length >= LIFETIME_WINDOWS_MIN
+                && (lifetimeWindows < windowsPerDay || lifetimeWindows < counts.length - 2 * windowsPerDay);
         first = limitToLifetime ? active[0] : 0;
         last = limitToLifetime ? active[active.length - 1] : counts.length - 1;
         int span = last - first + 1;
@@ -83,9 +84,16 @@ final class SeasonalBaseline {
     private double[] peers(int window, long season, long periodShift, int from, int to) {
         double[] peers = new double[2 * PEER_PERIODS + 1];
         int count = 0;
-        for (long periodOffset = periodShift - PEER_PERIODS; periodOffset <= periodShift + PEER_PERIODS; periodOffset++) {
+        for (long periodOffset = periodShift - PEER_PERIODS;
+                periodOffset <= periodShift + PEER_PERIODS;
+                periodOffset++) {
             long unadjusted = window + periodOffset * season;
-            long peer = unadjusted < from || unadjusted > to ? -1 : unadjusted - (localWindowNumbers[(int) unadjusted] - localWindowNumbers[window] - periodOffset * season);
+            long peer = unadjusted < from || unadjusted > to
+                    ? -1
+                    : unadjusted
+                            - (localWindowNumbers[(int) unadjusted]
+                                    - localWindowNumbers[window]
+                                    - periodOffset * season);
             if (periodOffset != 0 && peer >= from && peer <= to) {
                 peers[count++] = counts[(int) peer];
             }
@@ -114,14 +122,16 @@ final class SeasonalBaseline {
         // Dither the counts, so that the median of small integers does not jump.
         double observedSpread = RobustStatistics.spread(
                 Arrays.stream(busyWindows)
-                        .mapToDouble(window -> logRatio(counts[window] + window * GOLDEN_RATIO_CONJUGATE % 1 - 0.5, expected[window]))
+                        .mapToDouble(window ->
+                                logRatio(counts[window] + window * GOLDEN_RATIO_CONJUGATE % 1 - 0.5, expected[window]))
                         .toArray(),
                 0);
         double poissonVariance = RobustStatistics.median(Arrays.stream(busyWindows)
                 .mapToDouble(window -> 1 / (expected[window] + 0.5))
                 .toArray());
         double error = 1 + 2 / Math.sqrt(busyWindows.length + 1.0);
-        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, observedSpread * observedSpread - poissonVariance * error)) * error;
+        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, observedSpread * observedSpread - poissonVariance * error))
+                * error;
     }
 
     private static double logRatio(double count, double mean) {
@@ -132,7 +142,9 @@ final class SeasonalBaseline {
     double deviations(double count, double mean) {
         double poissonZSquared = 2 * RobustStatistics.surprise(count, mean) / uncertainty;
         double variationZSquared = Math.pow(logRatio(count, mean) / spread, 2);
-        return poissonZSquared == 0 || variationZSquared == 0 ? 0 : Math.signum(count - mean) / Math.sqrt(1 / poissonZSquared + 1 / variationZSquared);
+        return poissonZSquared == 0 || variationZSquared == 0
+                ? 0
+                : Math.signum(count - mean) / Math.sqrt(1 / poissonZSquared + 1 / variationZSquared);
     }
 
     /** Finds by bisection the count between {@code mean} and {@code beyond} that has the given z-score. */
@@ -166,6 +178,8 @@ final class SeasonalBaseline {
     }
 
     String describe() {
-        return period == 0 ? "over all windows" : period == windowsPerDay ? "at this time of day" : "at this time of the week";
+        return period == 0
+                ? "over all windows"
+                : period == windowsPerDay ? "at this time of day" : "at this time of the week";
     }
 }

@@ -145,14 +145,20 @@ final class ServiceSignals {
         }
         Map<String, Double> durationsByName = durations(observation.record.entry());
         if (request == null || observation.exception != null || (isProblem && request.hasOwnMessage())) {
-            boolean isSlow = durationsByName.values().stream().anyMatch(duration -> duration >= EVIDENCE_DURATION_MILLIS_MIN);
+            boolean isSlow =
+                    durationsByName.values().stream().anyMatch(duration -> duration >= EVIDENCE_DURATION_MILLIS_MIN);
             count(service, messageKey(service, observation), observation, 0, isProblem || isSlow);
         }
         for (String route : request == null ? List.of("") : routes(service, request)) {
             if (request != null) {
                 count(service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, false);
                 if (hasFailed) {
-                    count(service, new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()), observation, 0, true);
+                    count(
+                            service,
+                            new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()),
+                            observation,
+                            0,
+                            true);
                 }
             }
             String pattern = request == null ? observation.record.patternId() : "";
@@ -220,7 +226,8 @@ final class ServiceSignals {
         return REASON.matcher(tail).matches() ? tail : "";
     }
 
-    private void count(Service service, SignalSeries.Key key, Observation observation, double value, boolean isEvidence) {
+    private void count(
+            Service service, SignalSeries.Key key, Observation observation, double value, boolean isEvidence) {
         SignalSeries series = service.series.get(key);
         if (series == null) {
             if (seriesCount >= capacity(key, observation)) {
@@ -244,7 +251,8 @@ final class ServiceSignals {
             case REQUESTS, STATUS -> key.route().isEmpty() ? seriesMax * 5 / 4 : seriesMax * 3 / 4;
             case DURATION -> key.route().isEmpty() && key.patternId().isEmpty() ? seriesMax : seriesMax * 3 / 4;
             case MESSAGE ->
-                observation.exception != null || observation.record.entry().level().compareTo(LogEntryLevel.WARN) >= 0
+                observation.exception != null
+                                || observation.record.entry().level().compareTo(LogEntryLevel.WARN) >= 0
                         ? seriesMax
                         : seriesMax / 2;
         };
@@ -291,8 +299,9 @@ final class ServiceSignals {
                             .noneMatch(key -> (key.patternId() + key.detail()).startsWith(group)));
         }
         services.values().removeIf(service -> service.seriesOf(Signal.ALL).isEmpty());
-        seriesCount =
-                services.values().stream().mapToInt(service -> service.series.size()).sum();
+        seriesCount = services.values().stream()
+                .mapToInt(service -> service.series.size())
+                .sum();
         bucketsMax = Math.min(BUCKETS_MAX, 2 * bucketsMax);
         shrink();
     }

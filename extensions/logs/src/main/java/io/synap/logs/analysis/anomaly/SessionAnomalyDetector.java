@@ -82,8 +82,8 @@ final class SessionAnomalyDetector {
                 .toArray();
         long margin = 2 * lengths[lengths.length * 95 / 100];
         List<Session> completeSessions = sessions.values().stream()
-                .filter(session ->
-                        session.records.lastMillis > startMillis + margin && session.records.firstMillis < endMillis - 1 - margin)
+                .filter(session -> session.records.lastMillis > startMillis + margin
+                        && session.records.firstMillis < endMillis - 1 - margin)
                 .toList();
         Map<String, AnomalyFinding> findings = new HashMap<>();
         if (completeSessions.size() >= SESSIONS_MIN) {
@@ -132,7 +132,8 @@ final class SessionAnomalyDetector {
             for (int other = 0; other < steps.size(); other++) {
                 double sessionsWithStep = cooccurrences[one][one];
                 double share = (double) cooccurrences[other][other] / examined.size();
-                String quotedTemplate = "\"" + AnomalyTextFormat.abridge(String.valueOf(steps.get(one).template)) + "\"";
+                String quotedTemplate =
+                        "\"" + AnomalyTextFormat.abridge(String.valueOf(steps.get(one).template)) + "\"";
                 long mask = 1L << one | 1L << other;
                 Measure missing = measureIfRare(sessionsWithStep - cooccurrences[one][other], sessionsWithStep);
                 if (missing != null) {
@@ -143,8 +144,9 @@ final class SessionAnomalyDetector {
                 }
                 Measure extra = measureIfRare(cooccurrences[one][other], sessionsWithStep * share);
                 if (extra != null && one < other) {
-                    String text = "The session has this pattern and " + quotedTemplate + ", as only " + cooccurrences[one][other]
-                            + " sessions do where chance would give " + AnomalyTextFormat.number(sessionsWithStep * share);
+                    String text = "The session has this pattern and " + quotedTemplate + ", as only "
+                            + cooccurrences[one][other] + " sessions do where chance would give "
+                            + AnomalyTextFormat.number(sessionsWithStep * share);
                     report(examined, mask, mask, steps.get(other), extra, text, findings);
                 }
             }
@@ -175,9 +177,18 @@ final class SessionAnomalyDetector {
     }
 
     private static void report(
-            Session session, LogCountSeries pattern, Measure measure, String text, Map<String, AnomalyFinding> findings) {
+            Session session,
+            LogCountSeries pattern,
+            Measure measure,
+            String text,
+            Map<String, AnomalyFinding> findings) {
         AnomalyFinding finding = pattern.finding(
-                Kind.SESSION, session.records.firstMillis, session.records.lastMillis + 1, measure, session.records, text);
+                Kind.SESSION,
+                session.records.firstMillis,
+                session.records.lastMillis + 1,
+                measure,
+                session.records,
+                text);
         findings.merge(
                 session.name,
                 finding.copyWith(finding.recordId(), session.name, List.of()),
@@ -205,7 +216,8 @@ final class SessionAnomalyDetector {
                                         .thenComparing(pattern -> pattern.id))
                                 .orElseThrow(),
                         new Measure(1 + Math.log10(size / threshold), size, median, threshold),
-                        "The session has " + session.records.count + " records where " + AnomalyTextFormat.number(median)
+                        "The session has " + session.records.count + " records where "
+                                + AnomalyTextFormat.number(median)
                                 + " are usual; the threshold is " + AnomalyTextFormat.number(threshold)
                                 + ", which the spread of the other sessions does not reach.",
                         findings);

@@ -67,7 +67,8 @@ final class SignalChange {
     /** Returns the precision of the start time. A bucket's first record may still belong to the baseline. */
     long resolutionMillis() {
         return Math.max(
-                service.resolution.millis(), kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.bucketWidthMillis());
+                service.resolution.millis(),
+                kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.bucketWidthMillis());
     }
 
     /** Formats the duration, rounded to the timestamp resolution or one second, whichever is coarser. */
@@ -104,7 +105,10 @@ final class SignalChange {
                 pattern,
                 pattern == null
                         ? null
-                        : patternLookup.find(pattern).map(PatternSummary::template).orElse(series.template),
+                        : patternLookup
+                                .find(pattern)
+                                .map(PatternSummary::template)
+                                .orElse(series.template),
                 service.source,
                 null,
                 patternIds.stream()

@@ -116,7 +116,12 @@ final class SignalSeries {
     }
 
     /** Adds a record and returns an upper bound of the heap growth in bytes. */
-    int add(ServiceSignals.Observation observation, double value, boolean isHistory, int bucketsMax, boolean isEvidence) {
+    int add(
+            ServiceSignals.Observation observation,
+            double value,
+            boolean isHistory,
+            int bucketsMax,
+            boolean isEvidence) {
         Found record = observation.record();
         if (observation.millis() < total.first()) {
             total.text = observation.excerpt();
@@ -156,7 +161,9 @@ final class SignalSeries {
     long downsample(int bucketsMax) {
         history.downsample(bucketLimit(bucketsMax));
         examined.downsample(bucketLimit(bucketsMax));
-        return allBuckets().mapToLong(bucket -> BUCKET_BYTES + bucket.text.length()).sum();
+        return allBuckets()
+                .mapToLong(bucket -> BUCKET_BYTES + bucket.text.length())
+                .sum();
     }
 
     /** Moves older buckets to the history and drops expired ones. Returns whether any bucket remains. */
@@ -172,8 +179,14 @@ final class SignalSeries {
     /** Merges another series into this one, for example after the miner merged their patterns. */
     SignalSeries addAll(SignalSeries other) {
         total.addAll(other.total);
-        other.history.buckets.values().forEach(bucket -> history.bucketAt(bucket.first()).addAll(bucket));
-        other.examined.buckets.values().forEach(bucket -> examined.bucketAt(bucket.first()).addAll(bucket));
+        other.history
+                .buckets
+                .values()
+                .forEach(bucket -> history.bucketAt(bucket.first()).addAll(bucket));
+        other.examined
+                .buckets
+                .values()
+                .forEach(bucket -> examined.bucketAt(bucket.first()).addAll(bucket));
         return this;
     }
 
@@ -194,7 +207,8 @@ final class SignalSeries {
         SignalSeries sum = new SignalSeries(Key.of(Signal.ALL, ""));
         for (SignalSeries series : all) {
             sum.history.bucketWidthMillis = Math.max(sum.history.bucketWidthMillis, series.history.bucketWidthMillis);
-            sum.examined.bucketWidthMillis = Math.max(sum.examined.bucketWidthMillis, series.examined.bucketWidthMillis);
+            sum.examined.bucketWidthMillis =
+                    Math.max(sum.examined.bucketWidthMillis, series.examined.bucketWidthMillis);
         }
         all.forEach(sum::addAll);
         return sum.timeline();

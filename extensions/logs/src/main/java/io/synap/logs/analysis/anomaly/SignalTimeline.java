@@ -54,7 +54,8 @@ final class SignalTimeline {
         Bucket bucket = buckets.get(index);
         return (double) prefixSums[index]
                 + (double) bucket.count()
-                        * Math.min(1, (double) (millis - bucket.first()) / (double) (bucket.last() + 1 - bucket.first()));
+                        * Math.min(
+                                1, (double) (millis - bucket.first()) / (double) (bucket.last() + 1 - bucket.first()));
     }
 
     double countBetween(long fromMillis, long toMillis) {
@@ -88,7 +89,8 @@ final class SignalTimeline {
                 .mapToDouble(pause -> (double) pause * (double) pause)
                 .sum();
         for (Bucket bucket : buckets) {
-            squares += Math.pow((double) (bucket.last() - bucket.first()), 2) / (double) Math.max(1, bucket.count() - 1);
+            squares +=
+                    Math.pow((double) (bucket.last() - bucket.first()), 2) / (double) Math.max(1, bucket.count() - 1);
         }
         return Math.max(1, squares / (double) Math.max(1, last() - first()));
     }

@@ -75,8 +75,8 @@ final class SilenceChangeDetector {
             return changes;
         }
         // The two longest pauses can be silences themselves.
-        double longPause = (double)
-                Math.max(pauses[pauses.length - 3], Math.max(series.bucketWidthMillis() / 2, service.resolution.millis()));
+        double longPause = (double) Math.max(
+                pauses[pauses.length - 3], Math.max(series.bucketWidthMillis() / 2, service.resolution.millis()));
         boolean isLive = baseline.options.toMillis() != Long.MAX_VALUE && !service.isUploaded;
         for (int i = PAUSES_MIN; i < events.buckets.size(); i++) {
             long from = events.buckets.get(i).last() + 1;
@@ -87,7 +87,9 @@ final class SilenceChangeDetector {
                     : isWholeService || isOutlived() ? baseline.endMillis : serviceRecords.last();
             long to = isOngoing ? end : events.buckets.get(i + 1).first();
             if ((double) (to - from)
-                            >= Math.max((double) (isLive ? SHIPPER_LAG_MILLIS_MAX : SILENCE_MILLIS_MIN), PAUSE_FACTOR * longPause)
+                            >= Math.max(
+                                    (double) (isLive ? SHIPPER_LAG_MILLIS_MAX : SILENCE_MILLIS_MIN),
+                                    PAUSE_FACTOR * longPause)
                     && !isSeasonal(events, from, to)
                     && !(isOngoing && isWholeService && !isLive && !isOutlived())) {
                 evaluateGap(series, events.slice(baseline.allRecords.first(), from), to, isOngoing)
@@ -107,13 +109,17 @@ final class SilenceChangeDetector {
                     .filter(other -> other.count() > 0)
                     .toList();
             isOutlived = (!service.isUploaded
-                            || (double) (baseline.endMillis - serviceRecords.last()) >= FILE_END_SHARE * (double) lifetimeMillis)
+                            || (double) (baseline.endMillis - serviceRecords.last())
+                                    >= FILE_END_SHARE * (double) lifetimeMillis)
                     && others.stream().anyMatch(other -> other.first() < serviceRecords.last() - lifetimeMillis / 2)
-                    && baseline.allRecords.countBetween(serviceRecords.last() + 1, serviceRecords.last() + lifetimeMillis) >= PAUSES_MIN
+                    && baseline.allRecords.countBetween(
+                                    serviceRecords.last() + 1, serviceRecords.last() + lifetimeMillis)
+                            >= PAUSES_MIN
                     && others.stream()
-                            .noneMatch(other -> Math.abs(other.first() - serviceRecords.last()) <= 2 * SILENCE_MILLIS_MIN
-                                    && other.first() > serviceRecords.last() - lifetimeMillis / 2
-                                    && other.count() >= serviceRecords.count() / 10);
+                            .noneMatch(
+                                    other -> Math.abs(other.first() - serviceRecords.last()) <= 2 * SILENCE_MILLIS_MIN
+                                            && other.first() > serviceRecords.last() - lifetimeMillis / 2
+                                            && other.count() >= serviceRecords.count() / 10);
         }
         return isOutlived;
     }
@@ -150,7 +156,8 @@ final class SilenceChangeDetector {
             return Optional.empty();
         }
         double missingRecords = (double) before.count() * silenceMillis / lifetimeMillis;
-        double expectedServiceRecords = serviceRecords.countBetween(before.first(), from) * silenceMillis / lifetimeMillis;
+        double expectedServiceRecords =
+                serviceRecords.countBetween(before.first(), from) * silenceMillis / lifetimeMillis;
         double remainingShare = serviceRecords.countBetween(from, to) / expectedServiceRecords;
         SignalChange change = new SignalChange(
                 service,
@@ -166,7 +173,8 @@ final class SilenceChangeDetector {
                         && before.typicalPauseMillis() <= SHIPPER_LAG_MILLIS_MAX
                         && remainingShare <= 1 - missingRecords / expectedServiceRecords / 2
                         && silenceMillis >= 2 * thresholdMillis)
-                || (series.key.signal() == Signal.REQUESTS && silenceMillis * Math.min(1, remainingShare) >= 2 * thresholdMillis);
+                || (series.key.signal() == Signal.REQUESTS
+                        && silenceMillis * Math.min(1, remainingShare) >= 2 * thresholdMillis);
         change.isPeriodic = isPeriodic;
         change.fromMillis = from;
         change.toMillis = to;
@@ -174,16 +182,21 @@ final class SilenceChangeDetector {
         change.isOngoing = isOngoing;
         change.example = before.buckets.getLast();
         change.route = series.key.route();
-        change.measure = new Measure(Math.sqrt(silenceMillis / thresholdMillis), 0, missingRecords, missingRecords * thresholdMillis / silenceMillis);
+        change.measure = new Measure(
+                Math.sqrt(silenceMillis / thresholdMillis),
+                0,
+                missingRecords,
+                missingRecords * thresholdMillis / silenceMillis);
         String description = isWholeService
                 ? " went silent: no records"
                 : series.key.signal() == Signal.MESSAGE
                         ? " stopped logging this message: no records"
                         : " stopped logging requests" + (change.route.isEmpty() ? "" : " for " + change.route)
                                 + ": no records";
-        change.explanation = service.name + description + " for " + change.formatDuration() + ", where the time before gives "
-                + AnomalyTextFormat.number(missingRecords) + "; the threshold is "
-                + AnomalyTextFormat.number(change.measure.threshold()) + ".";
+        change.explanation =
+                service.name + description + " for " + change.formatDuration() + ", where the time before gives "
+                        + AnomalyTextFormat.number(missingRecords) + "; the threshold is "
+                        + AnomalyTextFormat.number(change.measure.threshold()) + ".";
         if (isPeriodic) {
             // Nothing is missing until the next run is due.
             change.fromMillis += (long) (pause * (1 - SignalTimeline.JITTER));

@@ -63,7 +63,8 @@ final class TimeBucketCounts {
                             AnomalyTextFormat.abridge(record.stored().template()))
                     : new LogCountSeries(summary.id(), summary.template());
             pattern.source = source;
-            pattern.buckets = summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.buckets;
+            pattern.buckets =
+                    summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.buckets;
             patterns.put(pattern.id, pattern);
         }
         LogEntryLevel level = record.entry().level();
@@ -112,7 +113,8 @@ final class TimeBucketCounts {
         while (bucketCount > BUCKETS_MAX * 3 / 4
                 && total.size() > (bucketWidthMillis < HOUR_MILLIS ? TIME_BUCKETS_MIN : HOURLY_BUCKETS_MIN)
                 && bucketWidthMillis < AnomalyTimeWindows.DAY_MILLIS) {
-            long wider = AnomalyTimeWindows.WIDTHS_MILLIS.get(AnomalyTimeWindows.WIDTHS_MILLIS.indexOf(bucketWidthMillis) + 1);
+            long wider = AnomalyTimeWindows.WIDTHS_MILLIS.get(
+                    AnomalyTimeWindows.WIDTHS_MILLIS.indexOf(bucketWidthMillis) + 1);
             bucketCount = 0;
             widen(total, wider / bucketWidthMillis);
             seriesWithBuckets().forEach(series -> widen(series.buckets, wider / bucketWidthMillis));
@@ -121,8 +123,10 @@ final class TimeBucketCounts {
         List<LogCountSeries> rarestFirst = seriesWithBuckets()
                 .sorted(Comparator.comparing((LogCountSeries series) -> !series.isPattern())
                         .thenComparing(LogCountSeries::isError)
-                        .thenComparingLong(series ->
-                                patternLookup.find(series.id).map(PatternSummary::count).orElse(series.total.count)))
+                        .thenComparingLong(series -> patternLookup
+                                .find(series.id)
+                                .map(PatternSummary::count)
+                                .orElse(series.total.count)))
                 .toList();
         for (LogCountSeries series : rarestFirst) {
             if (bucketCount > BUCKETS_MAX * 3 / 4 && series.buckets != null) {
@@ -139,7 +143,8 @@ final class TimeBucketCounts {
         if (buckets != null) {
             Map<Long, LogCountBucket> narrow = new HashMap<>(buckets);
             buckets.clear();
-            narrow.forEach((index, bucket) -> buckets.merge(Math.floorDiv(index, factor), bucket, LogCountBucket::addAll));
+            narrow.forEach(
+                    (index, bucket) -> buckets.merge(Math.floorDiv(index, factor), bucket, LogCountBucket::addAll));
             bucketCount += buckets.size();
         }
     }

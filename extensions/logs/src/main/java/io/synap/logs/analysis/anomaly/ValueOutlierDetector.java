@@ -84,14 +84,15 @@ final class ValueOutlierDetector {
     }
 
     void add(Found record, LogCountSeries pattern) {
-        List<String> values = extractVariables(record.stored().template(), record.entry().message());
+        List<String> values =
+                extractVariables(record.stored().template(), record.entry().message());
         for (int i = 0; i < values.size(); i++) {
             add(new Key(pattern, i + 1, values.size(), ""), values.get(i), record);
         }
         record.entry().fields().entrySet().stream()
                 .limit(PER_RECORD_MAX)
-                .forEach(field ->
-                        add(new Key(pattern, 0, 0, AnomalyTextFormat.abridge(field.getKey())), field.getValue(), record));
+                .forEach(field -> add(
+                        new Key(pattern, 0, 0, AnomalyTextFormat.abridge(field.getKey())), field.getValue(), record));
     }
 
     /** Extracts the values of the template's wildcards, or returns an empty list if the message does not match. */
@@ -135,7 +136,8 @@ final class ValueOutlierDetector {
         }
         NumericVariableValue number = NumericVariableValue.of(value);
         if (number != null && number.amount() > 0) {
-            ValueCounter counter = count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / LOG_BUCKET_RATIO), record);
+            ValueCounter counter =
+                    count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / LOG_BUCKET_RATIO), record);
             counter.max = Math.max(counter.max, number.amount());
             variable.unit = number.unit().isEmpty() ? variable.unit : " " + number.unit();
         }
@@ -159,7 +161,8 @@ final class ValueOutlierDetector {
                 .count();
         List<AnomalyFinding> findings = new ArrayList<>();
         variables.forEach((key, variable) -> {
-            AnomalyFinding large = findNumericOutlier(key, variable, options.sensitivity().logOdds((double) tests));
+            AnomalyFinding large =
+                    findNumericOutlier(key, variable, options.sensitivity().logOdds((double) tests));
 
             if (large != null) {
                 findings.add(large);
@@ -185,7 +188,8 @@ final class ValueOutlierDetector {
     }
 
     private @Nullable AnomalyFinding findNumericOutlier(Key key, Variable variable, double logOdds) {
-        List<ValueCounter> descending = List.copyOf(variable.numbers.descendingMap().values());
+        List<ValueCounter> descending =
+                List.copyOf(variable.numbers.descendingMap().values());
         long count = descending.stream().mapToLong(bucket -> bucket.count).sum();
         if (count < VALUES_MIN || count * 2 < variable.all.count) {
             return null;
@@ -240,7 +244,12 @@ final class ValueOutlierDetector {
     }
 
     private void addIfRare(
-            Key key, Variable variable, Map<String, ValueCounter> texts, String text, ValueCounter counter, List<AnomalyFinding> findings) {
+            Key key,
+            Variable variable,
+            Map<String, ValueCounter> texts,
+            String text,
+            ValueCounter counter,
+            List<AnomalyFinding> findings) {
         double threshold = options.sensitivity().rareShareMax / 2 * (double) variable.all.count;
         // A rare value is not anomalous if many other values are rare too.
         double rareRecords = texts.values().stream()

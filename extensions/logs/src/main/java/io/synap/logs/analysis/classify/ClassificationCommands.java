@@ -56,10 +56,14 @@ public final class ClassificationCommands {
             .text("template", ClassificationCorrection::template)
             .text(
                     "category",
-                    correction -> correction.category() == null ? null : correction.category().text())
+                    correction -> correction.category() == null
+                            ? null
+                            : correction.category().text())
             .text(
                     "severity",
-                    correction -> correction.severity() == null ? null : correction.severity().text())
+                    correction -> correction.severity() == null
+                            ? null
+                            : correction.severity().text())
             .time("corrected_ms", ClassificationCorrection::correctedMs)
             .searching("template")
             .orderedBy("corrected_ms", true);
@@ -76,7 +80,8 @@ public final class ClassificationCommands {
                 ClassificationDescriptors.SET_RULES,
                 request -> setRules(
                         request,
-                        rulesFromRequest(request).orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))));
+                        rulesFromRequest(request)
+                                .orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))));
         handlers.add(
                 ClassificationDescriptors.GET_RULES_FILE,
                 request -> new ExtensionReply.Bytes(
@@ -89,7 +94,8 @@ public final class ClassificationCommands {
         handlers.add(ClassificationDescriptors.UNDO_CORRECTION, this::undo);
         handlers.add(
                 ClassificationDescriptors.LIST_CORRECTIONS,
-                request -> CORRECTIONS.query(request, ruleStore(request).read().corrections().stream(), correction -> correction));
+                request -> CORRECTIONS.query(
+                        request, ruleStore(request).read().corrections().stream(), correction -> correction));
     }
 
     private ClassificationRuleStore ruleStore(ExtensionRequest request) {
@@ -98,7 +104,9 @@ public final class ClassificationCommands {
 
     private String storedRules(ExtensionRequest request) {
         String projectRules = ruleStore(request).read().rules();
-        return request.flag(BUILT_IN) ? ClassificationRuleSet.BUILT_IN_TEXT : projectRules.isEmpty() ? "rules: []\n" : projectRules;
+        return request.flag(BUILT_IN)
+                ? ClassificationRuleSet.BUILT_IN_TEXT
+                : projectRules.isEmpty() ? "rules: []\n" : projectRules;
     }
 
     private static ExtensionReply rulesReply(String text) {
@@ -163,8 +171,8 @@ public final class ClassificationCommands {
                         .orElseGet(() -> ParsedLogEntry.unparsed(message));
         String level = request.choice(LEVEL, entry.level().text(), PatternSummary.LEVELS);
         ClassificationRuleStore.Content stored = ruleStore(request).read();
-        PatternClassifier classifier = PatternClassifier.of(
-                new ClassificationRuleStore.Content(rulesFromRequest(request).orElse(stored.rules()), stored.corrections()));
+        PatternClassifier classifier = PatternClassifier.of(new ClassificationRuleStore.Content(
+                rulesFromRequest(request).orElse(stored.rules()), stored.corrections()));
         String template = new PatternMiner(Long.MAX_VALUE, _ -> {}).add(entry).template();
         ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));

@@ -35,7 +35,8 @@ final class ClassificationCorrectionIndex {
     ClassificationCorrectionIndex(List<ClassificationCorrection> corrections) {
         this.corrections = corrections;
         this.words = corrections.stream()
-                .map(correction -> wordsOf(new NormalizedWords(correction.template())).keySet())
+                .map(correction ->
+                        wordsOf(new NormalizedWords(correction.template())).keySet())
                 .toList();
         for (int i = 0; i < corrections.size(); i++) {
             byId.put(corrections.get(i).patternId(), corrections.get(i));
@@ -79,7 +80,9 @@ final class ClassificationCorrectionIndex {
         }
         Map<String, Integer> templateWords = wordsOf(template);
         int[] common = new int[corrections.size()];
-        templateWords.keySet().forEach(word -> byWord.getOrDefault(word, List.of()).forEach(index -> common[index]++));
+        templateWords
+                .keySet()
+                .forEach(word -> byWord.getOrDefault(word, List.of()).forEach(index -> common[index]++));
         Function<Integer, Double> similarity =
                 i -> common[i] / (double) (templateWords.size() + words.get(i).size() - common[i]);
         return IntStream.range(0, common.length)

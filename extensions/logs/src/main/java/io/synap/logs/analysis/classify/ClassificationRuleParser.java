@@ -68,7 +68,8 @@ final class ClassificationRuleParser {
             }
             phrases += rule.any().size() + rule.with().size() + rule.unless().size();
             if (rules.size() > RULES_MAX || phrases > PHRASES_MAX) {
-                throw invalidAt(ruleNode, "a project has at most " + RULES_MAX + " rules with " + PHRASES_MAX + " phrases");
+                throw invalidAt(
+                        ruleNode, "a project has at most " + RULES_MAX + " rules with " + PHRASES_MAX + " phrases");
             }
         }
         return List.copyOf(rules.values());
@@ -87,8 +88,8 @@ final class ClassificationRuleParser {
             return new Composer(new ParserImpl(new StreamReader(yaml), options), new Resolver(), options)
                     .getSingleNode();
         } catch (MarkedYAMLException e) {
-            throw ExtensionRequest.invalid("line " + (e.getProblemMark().getLine() + 1) + ": malformed YAML: "
-                    + e.getProblem());
+            throw ExtensionRequest.invalid(
+                    "line " + (e.getProblemMark().getLine() + 1) + ": malformed YAML: " + e.getProblem());
         } catch (YAMLException e) {
             throw ExtensionRequest.invalid("malformed YAML: " + e.getMessage());
         }

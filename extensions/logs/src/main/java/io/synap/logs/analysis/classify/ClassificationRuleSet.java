@@ -45,7 +45,9 @@ final class ClassificationRuleSet {
 
     private void add(int rule, Role role, List<ClassificationPhrase> phrases) {
         for (ClassificationPhrase phrase : phrases) {
-            phrasesByFirstWord.computeIfAbsent(phrase.head().getFirst(), _ -> new ArrayList<>()).add(new PhraseRef(rule, role, phrase));
+            phrasesByFirstWord
+                    .computeIfAbsent(phrase.head().getFirst(), _ -> new ArrayList<>())
+                    .add(new PhraseRef(rule, role, phrase));
         }
     }
 
@@ -55,7 +57,8 @@ final class ClassificationRuleSet {
             return BUILT_IN;
         }
         Map<String, ClassificationRule> rulesById = new LinkedHashMap<>();
-        Stream.concat(projectRules.stream(), BUILT_IN.rules.stream()).forEach(rule -> rulesById.putIfAbsent(rule.id(), rule));
+        Stream.concat(projectRules.stream(), BUILT_IN.rules.stream())
+                .forEach(rule -> rulesById.putIfAbsent(rule.id(), rule));
         return new ClassificationRuleSet(
                 rulesById.values().stream().filter(ClassificationRule::enabled).toList());
     }
@@ -83,7 +86,8 @@ final class ClassificationRuleSet {
                         case ANY ->
                             matches.merge(
                                     ref.rule(),
-                                    new Match(rules.get(ref.rule()), words.original(index, end), excerpt.weightFactor()),
+                                    new Match(
+                                            rules.get(ref.rule()), words.original(index, end), excerpt.weightFactor()),
                                     (first, later) -> later.weightFactor() > first.weightFactor() ? later : first);
                     }
                 }

@@ -42,7 +42,9 @@ record LogEntryExcerpt(NormalizedWords words, double weightFactor) {
         if (!lines.isEmpty()) {
             String firstLine = lines.getFirst();
             int firstVariableIndex = template.indexOf("<*>");
-            int messageStart = Math.max(0, firstLine.indexOf(firstVariableIndex < 0 ? template : template.substring(0, firstVariableIndex)));
+            int messageStart = Math.max(
+                    0,
+                    firstLine.indexOf(firstVariableIndex < 0 ? template : template.substring(0, firstVariableIndex)));
             excerpts.add(new LogEntryExcerpt(new NormalizedWords(firstLine.substring(messageStart)), EXAMPLE));
             excerpts.add(new LogEntryExcerpt(new NormalizedWords(firstLine.substring(0, messageStart)), HEADER));
         }

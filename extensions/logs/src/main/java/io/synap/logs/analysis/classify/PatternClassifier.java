@@ -124,14 +124,20 @@ public final class PatternClassifier {
             isError |= reportsFailure;
         }
         return isError
-                ? decide(evidence, entryLevel, directCorrections.isEmpty() ? null : directCorrections.getFirst().category())
+                ? decide(
+                        evidence,
+                        entryLevel,
+                        directCorrections.isEmpty()
+                                ? null
+                                : directCorrections.getFirst().category())
                 : PatternClassification.NO_ERROR;
     }
 
     private static boolean reportsFailure(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
-        boolean namesCause =
-                rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.weightFactor() > LogEntryExcerpt.HEADER;
+        boolean namesCause = rule.category() != null
+                && rule.weight() >= CAUSE_WEIGHT
+                && match.weightFactor() > LogEntryExcerpt.HEADER;
         return level == LogEntryLevel.UNKNOWN
                 ? namesCause || (rule.failure() && match.weightFactor() >= LogEntryExcerpt.TEMPLATE)
                 : namesCause && level == LogEntryLevel.INFO;
@@ -183,8 +189,10 @@ public final class PatternClassifier {
         Map<Boolean, List<Evidence>> bySupport = evidence.stream()
                 .collect(Collectors.partitioningBy(item -> item.category() == null || item.category() == category));
         List<Evidence> ordered = new ArrayList<>(bySupport.getOrDefault(true, List.of()));
-        Optional<LogErrorSeverity> explicitSeverity =
-                ordered.stream().map(Evidence::severity).filter(Objects::nonNull).findFirst();
+        Optional<LogErrorSeverity> explicitSeverity = ordered.stream()
+                .map(Evidence::severity)
+                .filter(Objects::nonNull)
+                .findFirst();
         LogErrorSeverity severity =
                 category == LogErrorCategory.NONE ? LogErrorSeverity.NONE : explicitSeverity.orElse(severityOf(level));
         if (explicitSeverity.isEmpty() && category != LogErrorCategory.NONE) {

@@ -84,7 +84,8 @@ final class ClockSkewEstimator {
         clock.resolutionMillis = millis % 1000 == 0 ? clock.resolutionMillis : 1;
         clock.ids.add(record.entry(), millis, idAttribute);
         add(clock.all, millis);
-        if (clock.firstSeenByPattern.size() < PATTERNS_MAX || clock.firstSeenByPattern.containsKey(record.patternId())) {
+        if (clock.firstSeenByPattern.size() < PATTERNS_MAX
+                || clock.firstSeenByPattern.containsKey(record.patternId())) {
             clock.firstSeenByPattern.merge(record.patternId(), millis, Math::min);
         }
         if (record.entry().level().compareTo(LogEntryLevel.WARN) >= 0) {
@@ -113,15 +114,20 @@ final class ClockSkewEstimator {
                 .toList();
         List<Clock> resolved = new ArrayList<>(all.subList(0, Math.min(1, all.size())));
         resolved.forEach(clock -> clock.skew = ClockSkew.REFERENCE);
-        BiFunction<Clock, Clock, @Nullable ClockSkew> byIds =
-                (base, target) -> target.ids.estimateAgainst(base.ids, Math.max(base.resolutionMillis, target.resolutionMillis));
+        BiFunction<Clock, Clock, @Nullable ClockSkew> byIds = (base, target) ->
+                target.ids.estimateAgainst(base.ids, Math.max(base.resolutionMillis, target.resolutionMillis));
         CorrelationSkewEstimator estimator = new CorrelationSkewEstimator(skewMillisMax);
         // Prefer shared ids, even via an intermediate source, over cross-correlation.
         for (int nextByIds = 0, nextByEvents = 0; nextByEvents < resolved.size(); ) {
             if (nextByIds < resolved.size()) {
                 resolveAgainst(resolved.get(nextByIds++), all, resolved, byIds, progress);
             } else {
-                resolveAgainst(resolved.get(nextByEvents++), all, resolved, (base, target) -> byEvents(estimator, base, target), progress);
+                resolveAgainst(
+                        resolved.get(nextByEvents++),
+                        all,
+                        resolved,
+                        (base, target) -> byEvents(estimator, base, target),
+                        progress);
             }
         }
         return all;

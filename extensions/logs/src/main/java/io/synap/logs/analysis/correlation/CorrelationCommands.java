@@ -63,7 +63,8 @@ public final class CorrelationCommands {
      */
     private List<String> projects(ExtensionRequest request) {
         List<String> additional = request.list(PROJECTS, PROJECTS_MAX);
-        additional.forEach(project -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", project)));
+        additional.forEach(
+                project -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", project)));
         return Stream.concat(Stream.of(request.project()), additional.stream())
                 .distinct()
                 .map(project -> store.metadata().project(project).id())
@@ -76,7 +77,10 @@ public final class CorrelationCommands {
 
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
     private boolean read(
-            ExtensionRequest request, Duration timeout, Consumer<PatternLookup> onProjectStart, Consumer<Found> reader) {
+            ExtensionRequest request,
+            Duration timeout,
+            Consumer<PatternLookup> onProjectStart,
+            Consumer<Found> reader) {
         List<String> projects = projects(request);
         long startNanos = System.nanoTime();
         boolean hasReadAll = true;
@@ -133,7 +137,8 @@ public final class CorrelationCommands {
         List<ClockSkewEstimator.Clock> sourceClocks = estimator.estimate(reference, skewMax, estimationDeadline);
         if (hasReadAll
                 && !reference.isEmpty()
-                && sourceClocks.stream().noneMatch(project -> project.origin.source().equals(reference))) {
+                && sourceClocks.stream()
+                        .noneMatch(project -> project.origin.source().equals(reference))) {
             throw ExtensionRequest.invalid("reference must be the id of a source or a file with selected records");
         }
         MultiSourceTimeline timeline = new MultiSourceTimeline(sourceClocks, appliesSkew, buckets, limitsReached);

@@ -166,7 +166,8 @@ public final class CorrelationDetector {
             return null;
         }
         subject = new SubjectState(key);
-        subject.template = AnomalyTextFormat.abridge(pattern == null ? record.stored().template() : pattern.template());
+        subject.template =
+                AnomalyTextFormat.abridge(pattern == null ? record.stored().template() : pattern.template());
         subjects.put(key, subject);
         totalCapacity += subject.timestamps.capacity();
         return subject;

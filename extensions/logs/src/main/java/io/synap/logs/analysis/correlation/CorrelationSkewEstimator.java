@@ -67,8 +67,8 @@ final class CorrelationSkewEstimator {
     /** Returns the sorted pairwise differences. Samples the base timestamps if there are too many pairs. */
     private static long[] differences(long[] base, long[] target, long distanceMillisMax) {
         long pairCount = Arrays.stream(base)
-                .map(millis ->
-                        TimestampBuffer.lowerBound(target, millis + distanceMillisMax) - TimestampBuffer.lowerBound(target, millis - distanceMillisMax))
+                .map(millis -> TimestampBuffer.lowerBound(target, millis + distanceMillisMax)
+                        - TimestampBuffer.lowerBound(target, millis - distanceMillisMax))
                 .sum();
         long[] sampled = TimestampBuffer.sample(
                 base, 0, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, pairCount)));

@@ -147,7 +147,8 @@ final class MultiSourceTimeline {
                         1),
                 Entry::merge);
         if (candidates.size() > CANDIDATES_MAX) {
-            limitsReached.add("There are too many different entries; the counts of those that are shown can be too low.");
+            limitsReached.add(
+                    "There are too many different entries; the counts of those that are shown can be too low.");
             ranked().subList(CANDIDATES_MAX / 2, candidates.size()).forEach(candidates::remove);
         }
     }

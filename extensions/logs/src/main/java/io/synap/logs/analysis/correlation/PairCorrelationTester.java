@@ -20,15 +20,22 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
 
     @Nullable
     CorrelationFinding test(
-            Subject first, OccurrenceTimeline firstTimes, Subject second, OccurrenceTimeline secondTimes, long resolutionMillis) {
-        if (firstTimes.onsets.length < supportMin || secondTimes.times.length < supportMin || !isPromising(firstTimes, secondTimes)) {
+            Subject first,
+            OccurrenceTimeline firstTimes,
+            Subject second,
+            OccurrenceTimeline secondTimes,
+            long resolutionMillis) {
+        if (firstTimes.onsets.length < supportMin
+                || secondTimes.times.length < supportMin
+                || !isPromising(firstTimes, secondTimes)) {
             return null;
         }
         long[] onsets = firstTimes.sampleOnsets(secondTimes.sinceMillis, Integer.MAX_VALUE);
         long[] followed = followed(onsets, secondTimes);
         // A range of discrete timestamps includes both ends, so the effective window is one unit wider.
-        double resolutionFactor = (double) (secondTimes.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
-                / (double) secondTimes.lagMillis;
+        double resolutionFactor =
+                (double) (secondTimes.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
+                        / (double) secondTimes.lagMillis;
         double expectedNearby = resolutionFactor * expected(onsets, secondTimes);
         // A burst of the second after several episodes of the first is one case.
         long cases = Arrays.stream(followed)
@@ -41,7 +48,8 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
             return null;
         }
         expectedNearby = Math.max(
-                expectedNearby, Arrays.stream(onsets).mapToDouble(secondTimes::chanceBeside).sum());
+                expectedNearby,
+                Arrays.stream(onsets).mapToDouble(secondTimes::chanceBeside).sum());
         double expected = Math.max(
                 expectedNearby,
                 Arrays.stream(onsets)
@@ -80,7 +88,8 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
 
     private static boolean comesFirst(long[] onsets, long[] followed, OccurrenceTimeline secondTimes, double expected) {
         long earlier = Arrays.stream(onsets)
-                .filter(onset -> secondTimes.millisSinceLast(onset) <= Math.min(secondTimes.lagMillis, secondTimes.millisUntilNext(onset)))
+                .filter(onset -> secondTimes.millisSinceLast(onset)
+                        <= Math.min(secondTimes.lagMillis, secondTimes.millisUntilNext(onset)))
                 .count();
         long later = Arrays.stream(followed)
                 .filter(onset -> secondTimes.millisUntilNext(onset) < secondTimes.millisSinceLast(onset))

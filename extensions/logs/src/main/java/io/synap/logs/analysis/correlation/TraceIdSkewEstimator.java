@@ -95,7 +95,8 @@ final class TraceIdSkewEstimator {
         double offset = RobustStatistics.median(samples);
         double slack = RobustStatistics.median(
                 slacks.stream().mapToDouble(value -> value).toArray());
-        long uncertainty = (long) Math.ceil(Math.max(slack, 2 * RobustStatistics.spread(samples, offset))) + resolutionMillis;
+        long uncertainty =
+                (long) Math.ceil(Math.max(slack, 2 * RobustStatistics.spread(samples, offset))) + resolutionMillis;
         return new ClockSkew(
                 Math.round(offset),
                 uncertainty,

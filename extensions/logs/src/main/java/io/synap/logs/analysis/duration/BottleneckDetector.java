@@ -88,8 +88,8 @@ public final class BottleneckDetector {
                 .mapToDouble(durationSeries -> durationSeries.values().total())
                 .sum();
         List<Bottleneck> greatest = series.values().stream()
-                .sorted(Comparator.comparingDouble(
-                                (Series durationSeries) -> -durationSeries.values().total())
+                .sorted(Comparator.comparingDouble((Series durationSeries) ->
+                                -durationSeries.values().total())
                         .thenComparing(durationSeries -> durationSeries.key().patternId())
                         .thenComparing(durationSeries -> durationSeries.key().name()))
                 .limit(limit)

@@ -80,7 +80,10 @@ final class DurationTrend {
         int best = -1;
         double explained = 0;
         for (int splitIndex = from + SEGMENT_BUCKETS_MIN; splitIndex <= to - SEGMENT_BUCKETS_MIN; splitIndex++) {
-            double squares = Math.pow(mean(splitIndex, to) - mean(from, splitIndex), 2) * (splitIndex - from) * (to - splitIndex) / (to - from);
+            double squares = Math.pow(mean(splitIndex, to) - mean(from, splitIndex), 2)
+                    * (splitIndex - from)
+                    * (to - splitIndex)
+                    / (to - from);
             if (squares > explained) {
                 best = splitIndex;
                 explained = squares;

@@ -170,7 +170,9 @@ public final class KnowledgeCommands {
         // The {@code id} path parameter is not a filter.
         ObjectNode filters = request.arguments().deepCopy().without("id");
         return VERSION_FIELDS.query(
-                request.withArguments(filters), knowledgeStore.versions(editor.getOwnEntry(request)), entry -> entry.toJsonFor(project));
+                request.withArguments(filters),
+                knowledgeStore.versions(editor.getOwnEntry(request)),
+                entry -> entry.toJsonFor(project));
     }
 
     private ExtensionReply suggest(ExtensionRequest request) {

@@ -106,7 +106,8 @@ record KnowledgeContent(
         for (JsonNode value : values) {
             if (!value.isTextual() || !isValid.test(value.textValue())) {
                 // Quote only a prefix, because a rejected link may contain a password.
-                throw ExtensionRequest.invalid(rule + "; one starts with " + TextTruncation.truncate(value.toString(), 9));
+                throw ExtensionRequest.invalid(
+                        rule + "; one starts with " + TextTruncation.truncate(value.toString(), 9));
             }
         }
         return values.valueStream().map(JsonNode::textValue).distinct().toList();

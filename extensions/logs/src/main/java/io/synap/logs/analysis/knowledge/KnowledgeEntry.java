@@ -62,7 +62,9 @@ record KnowledgeEntry(
     /** Returns the entry as JSON, including this user's vote if there is one. */
     ObjectNode toJsonFor(String viewingProject, String user) {
         Boolean vote = votes.get(user);
-        return vote == null ? toJsonFor(viewingProject) : toJsonFor(viewingProject).put("own_vote", vote);
+        return vote == null
+                ? toJsonFor(viewingProject)
+                : toJsonFor(viewingProject).put("own_vote", vote);
     }
 
     /** Returns the entry as JSON. For other projects, omits all fields that identify the owning project. */

@@ -75,8 +75,8 @@ final class KnowledgeImportExport {
                 throw new SynapException(e.code(), errorPrefix + e.getMessage());
             }
             if (changes.put(change.after().id(), change) != null) {
-                throw ExtensionRequest.invalid(
-                        errorPrefix + "an earlier one has the id '" + change.after().id() + "'");
+                throw ExtensionRequest.invalid(errorPrefix + "an earlier one has the id '"
+                        + change.after().id() + "'");
             }
         }
         List<Change> effectiveChanges = changes.values().stream()
@@ -84,8 +84,9 @@ final class KnowledgeImportExport {
                 .toList();
         knowledgeStore.put(effectiveChanges.stream().map(Change::after).toList());
         effectiveChanges.forEach(change -> KnowledgeEditor.audit(request, change.before(), change.after()));
-        long created =
-                effectiveChanges.stream().filter(change -> change.before().version() == 0).count();
+        long created = effectiveChanges.stream()
+                .filter(change -> change.before().version() == 0)
+                .count();
         return SnakeCaseJson.object()
                 .put("created", created)
                 .put("updated", effectiveChanges.size() - created)

@@ -90,7 +90,8 @@ final class KnowledgeMatcher {
      */
     List<Reason> reasons(KnowledgeContent entry, double similarity) {
         List<Reason> reasons = new ArrayList<>();
-        firstMatchingPatternId(entry.patternIds()).ifPresent(id -> reasons.add(new Reason("pattern", PATTERN_SCORE, id)));
+        firstMatchingPatternId(entry.patternIds())
+                .ifPresent(id -> reasons.add(new Reason("pattern", PATTERN_SCORE, id)));
         if (sharesTemplate(line, entry) || texts.stream().anyMatch(text -> sharesTemplate(text, entry))) {
             reasons.add(new Reason("template", TEMPLATE_SCORE, "the message has the same form"));
         }
@@ -110,7 +111,8 @@ final class KnowledgeMatcher {
                     words = new Reason("words", literal, String.join(", ", query.sharedWith(entryTerms)));
                 }
                 if (query.size() >= WORDS_MIN) {
-                    synonyms = Math.max(synonyms, TEXT_SCORE_MAX * Math.sqrt(queryCoverage.similar() * partCoverage.similar()));
+                    synonyms = Math.max(
+                            synonyms, TEXT_SCORE_MAX * Math.sqrt(queryCoverage.similar() * partCoverage.similar()));
                 }
             }
         }

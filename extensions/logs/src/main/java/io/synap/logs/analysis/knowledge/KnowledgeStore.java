@@ -101,7 +101,8 @@ final class KnowledgeStore {
                 return entry;
             }
             latest = find(entrySummary.project, entrySummary.id)
-                    .filter(current -> current.isPublic == entrySummary.isPublic && current.isDeleted == entrySummary.isDeleted);
+                    .filter(current ->
+                            current.isPublic == entrySummary.isPublic && current.isDeleted == entrySummary.isDeleted);
         }
         return Optional.empty();
     }
@@ -150,7 +151,8 @@ final class KnowledgeStore {
     }
 
     private synchronized void checkCapacityFor(List<KnowledgeEntry> entries) {
-        List<KnowledgeEntrySummary> projectEntries = listByProject(entries.getFirst().project());
+        List<KnowledgeEntrySummary> projectEntries =
+                listByProject(entries.getFirst().project());
         long added = 0;
         long addedBytes = 0;
         for (KnowledgeEntry entry : entries) {
@@ -164,8 +166,8 @@ final class KnowledgeStore {
         int entriesMax = store.settings().meaning().knowledgeEntriesMax();
         int projectEntriesMax = Math.ceilDiv(entriesMax, 2);
         if (added > 0 && (summaries.size() + added > entriesMax || projectEntries.size() + added > projectEntriesMax)) {
-            throw limitReached("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and " + projectEntriesMax
-                    + " of one project");
+            throw limitReached("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and "
+                    + projectEntriesMax + " of one project");
         }
         long bytes = projectEntries.stream()
                 .mapToLong(entrySummary -> Arrays.stream(entrySummary.sizes).sum())

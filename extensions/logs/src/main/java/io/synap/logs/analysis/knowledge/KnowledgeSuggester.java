@@ -131,9 +131,11 @@ public final class KnowledgeSuggester implements AutoCloseable {
                 .filter(entrySummary -> entrySummary.builtInVector == null)
                 .forEach(entrySummary -> entrySummary.builtInVector = vector(LEXICAL_ENCODER, entrySummary));
         long missing = hasModel ? ensureEmbeddings(encoder, summaries) : 0;
-        List<byte[]> lexicalVectors = matcher.embeddingTexts().stream().map(LEXICAL_ENCODER::encode).toList();
-        List<byte[]> modelVectors =
-                hasModel ? matcher.embeddingTexts().stream().map(encoder::encode).toList() : List.of();
+        List<byte[]> lexicalVectors =
+                matcher.embeddingTexts().stream().map(LEXICAL_ENCODER::encode).toList();
+        List<byte[]> modelVectors = hasModel
+                ? matcher.embeddingTexts().stream().map(encoder::encode).toList()
+                : List.of();
         ToDoubleFunction<KnowledgeEntrySummary> byModel =
                 entrySummary -> similarity(encoder, modelVectors, entrySummary.modelVector);
         // Public entries of other projects cannot displace the project's own from the candidates.
@@ -148,7 +150,10 @@ public final class KnowledgeSuggester implements AutoCloseable {
                                                 .isPresent()
                                         ? 1
                                         : 0),
-                        topCandidates(group, entrySummary -> similarity(LEXICAL_ENCODER, lexicalVectors, entrySummary.builtInVector)),
+                        topCandidates(
+                                group,
+                                entrySummary ->
+                                        similarity(LEXICAL_ENCODER, lexicalVectors, entrySummary.builtInVector)),
                         topCandidates(group, byModel)))
                 .flatMap(List::stream)
                 .distinct()
@@ -223,7 +228,9 @@ public final class KnowledgeSuggester implements AutoCloseable {
             double feedback = KnowledgeMatcher.feedback(relevance, entry.countVotes(true), entry.countVotes(false));
             if (!entry.votes().isEmpty()) {
                 reasons.add(new Reason(
-                        "feedback", feedback, entry.countVotes(true) + " helpful, " + entry.countVotes(false) + " not helpful"));
+                        "feedback",
+                        feedback,
+                        entry.countVotes(true) + " helpful, " + entry.countVotes(false) + " not helpful"));
             }
             boolean own = entry.project().equals(project);
             return Optional.of(new Suggestion(

@@ -53,7 +53,10 @@ public final class LogPatternCommands {
             .time(
                     "last_seen_ms",
                     pattern -> Objects.requireNonNullElse(pattern.summary().lastSeenMs(), 0L))
-            .ranked("severity", PatternSummary.LEVELS, pattern -> pattern.summary().severity())
+            .ranked(
+                    "severity",
+                    PatternSummary.LEVELS,
+                    pattern -> pattern.summary().severity())
             .flag("ignored", pattern -> pattern.summary().ignored())
             .flag("merged", pattern -> pattern.summary().merged())
             .integer("split_variable", pattern -> pattern.summary().splitVariable())
@@ -125,11 +128,14 @@ public final class LogPatternCommands {
         MiningCheckpoint checkpoint = rooms.checkpoint();
         boolean asksForIgnored = request.arguments()
                 .propertyStream()
-                .anyMatch(argument ->
-                        argument.getKey().startsWith("ignored") && !argument.getValue().isNull());
-        Stream<Classified> rows = new StoredPatternReader(rooms).allWithExamples().map(classifier.of(rooms.project()));
+                .anyMatch(argument -> argument.getKey().startsWith("ignored")
+                        && !argument.getValue().isNull());
+        Stream<Classified> rows =
+                new StoredPatternReader(rooms).allWithExamples().map(classifier.of(rooms.project()));
         ExtensionReply.Value reply = FIELDS.query(
-                request, rows.filter(pattern -> asksForIgnored || !pattern.summary().ignored()), pattern -> pattern.toJson(false));
+                request,
+                rows.filter(pattern -> asksForIgnored || !pattern.summary().ignored()),
+                pattern -> pattern.toJson(false));
         reply.metadata()
                 .put("evicted_patterns", checkpoint.evictedPatterns())
                 .put("remined_until_ms", reminedUntil(rooms, checkpoint));
@@ -200,7 +206,9 @@ public final class LogPatternCommands {
     private ExtensionReply remine(ExtensionRequest request) {
         LogProjectRooms rooms = rooms(request);
         boolean applied = rooms.sendControlMessage(MiningControlMessage.REMINE, new byte[0], APPLY_TIMEOUT)
-                && rooms.awaitCheckpoint(checkpoint -> checkpoint.remineOffset() < 0, APPLY_TIMEOUT).remineOffset() < 0;
+                && rooms.awaitCheckpoint(checkpoint -> checkpoint.remineOffset() < 0, APPLY_TIMEOUT)
+                                .remineOffset()
+                        < 0;
         return applied ? ExtensionReply.of(Map.of("applied", true)) : pending();
     }
 }

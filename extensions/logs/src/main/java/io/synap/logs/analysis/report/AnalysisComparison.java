@@ -69,7 +69,11 @@ record AnalysisComparison(
         Map<String, String> keys = new HashMap<>();
         for (AnalysisComparisonInput.Item entry : before.patterns()) {
             String resolvedId = currentId.apply(entry.id());
-            keys.put(entry.id(), later.containsKey(resolvedId) ? resolvedId : idByTemplate.getOrDefault(entry.template(), resolvedId));
+            keys.put(
+                    entry.id(),
+                    later.containsKey(resolvedId)
+                            ? resolvedId
+                            : idByTemplate.getOrDefault(entry.template(), resolvedId));
         }
         UnaryOperator<String> earlierKey = patternId -> keys.getOrDefault(patternId, patternId);
         Map<String, AnalysisComparisonInput.Item> former = byKey(before, earlierKey);
@@ -91,7 +95,8 @@ record AnalysisComparison(
             }
         });
         List<DurationChange> durations = durations(before, earlierKey, after, currentId, later);
-        boolean isTruncated = Stream.of(appeared, vanished, changed, durations).anyMatch(list -> list.size() > LISTED_MAX);
+        boolean isTruncated =
+                Stream.of(appeared, vanished, changed, durations).anyMatch(list -> list.size() > LISTED_MAX);
         return new AnalysisComparison(
                 id,
                 earlier,
@@ -170,7 +175,8 @@ record AnalysisComparison(
             Map<String, AnalysisComparisonInput.Item> later) {
         Map<List<String>, AnalysisComparisonInput.Timing> former = new HashMap<>();
         before.durations()
-                .forEach(entry -> former.putIfAbsent(List.of(earlierKey.apply(entry.patternId()), entry.name()), entry));
+                .forEach(
+                        entry -> former.putIfAbsent(List.of(earlierKey.apply(entry.patternId()), entry.name()), entry));
         List<DurationChange> changes = new ArrayList<>();
         for (AnalysisComparisonInput.Timing timing : after.durations()) {
             String key = currentId.apply(timing.patternId());

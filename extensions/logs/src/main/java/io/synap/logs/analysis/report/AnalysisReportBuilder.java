@@ -98,7 +98,8 @@ final class AnalysisReportBuilder {
                 }
             }
         }
-        double classifiedRecords = classes.values().stream().mapToLong(count -> count).sum();
+        double classifiedRecords =
+                classes.values().stream().mapToLong(count -> count).sum();
         boolean isEmpty = counter.total.count == 0;
         AnalysisReport.Summary summary = new AnalysisReport.Summary(
                 counter.total.count,
@@ -161,8 +162,10 @@ final class AnalysisReportBuilder {
     /** Selects the most frequent, error and critical patterns, excluding ignored ones. */
     private List<AnalysisReport.TopPattern> topPatterns(List<LogRecordCounter.PatternCounts> patterns) {
         List<LogRecordCounter.PatternCounts> visible = patterns.stream()
-                .filter(pattern ->
-                        !patternLookup.find(pattern.id).map(PatternSummary::ignored).orElse(false))
+                .filter(pattern -> !patternLookup
+                        .find(pattern.id)
+                        .map(PatternSummary::ignored)
+                        .orElse(false))
                 .toList();
         List<LogRecordCounter.PatternCounts> errors = visible.stream()
                 .filter(pattern -> classify(pattern).reportsError())

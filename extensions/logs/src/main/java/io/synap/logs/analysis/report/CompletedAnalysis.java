@@ -49,7 +49,8 @@ public record CompletedAnalysis(
     /** Loads the comparison data, which has up to 2,000 of the most frequent patterns. */
     public AnalysisComparisonInput comparisonInput(LogProjectStore store) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
-        return analysisStore.comparisonInput(analysisStore.get(AnalysisId.parse(id)).outcome());
+        return analysisStore.comparisonInput(
+                analysisStore.get(AnalysisId.parse(id)).outcome());
     }
 
     private static CompletedAnalysis of(LogAnalysisStore analysisStore, AnalysisMetadata analysis) {

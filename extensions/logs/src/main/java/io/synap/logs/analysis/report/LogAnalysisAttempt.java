@@ -113,11 +113,12 @@ final class LogAnalysisAttempt {
                     ProjectLogFormats.of(store.metadata(), rooms.project()).compiled());
             FilteredLogScan.Progress miningDeadline = FilteredLogScan.Progress.within(SCAN_TIMEOUT.dividedBy(2));
             miner.mine(share -> progress.shouldContinue(share / 2) && miningDeadline.shouldContinue(share));
-            reportBuilder =
-                    new AnalysisReportBuilder(store, rooms.project(), new PatternLookup(Map.of(), Map.of()));
+            reportBuilder = new AnalysisReportBuilder(store, rooms.project(), new PatternLookup(Map.of(), Map.of()));
             hasReadAll = miner.forEach(
                     reportBuilder::add,
-                    share -> recordProgress(share) && progress.shouldContinue((1 + share) / 2) && deadline.shouldContinue(share));
+                    share -> recordProgress(share)
+                            && progress.shouldContinue((1 + share) / 2)
+                            && deadline.shouldContinue(share));
         }
         if (!progress.shouldContinue(0)) {
             return Optional.empty();

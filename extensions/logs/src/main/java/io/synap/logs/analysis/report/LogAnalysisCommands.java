@@ -61,7 +61,8 @@ public final class LogAnalysisCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(LogAnalysisDescriptors.START_ANALYSIS, this::accept);
         handlers.add(LogAnalysisDescriptors.LIST_ANALYSES, this::list);
-        handlers.add(LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(jsonWithResult(find(id(request)))));
+        handlers.add(
+                LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(jsonWithResult(find(id(request)))));
         handlers.add(LogAnalysisDescriptors.DELETE_ANALYSIS, this::delete);
         handlers.add(LogAnalysisDescriptors.COMPARE_ANALYSES, this::compare);
         handlers.add(LogAnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
@@ -153,7 +154,8 @@ public final class LogAnalysisCommands {
             }
             analysis = analysisStore.find(job.id()).orElse(analysis);
         }
-        return ExtensionReply.of(analysis.hasEnded() ? 200 : 0, jsonWithResult(analysis).put("cached", false));
+        return ExtensionReply.of(
+                analysis.hasEnded() ? 200 : 0, jsonWithResult(analysis).put("cached", false));
     }
 
     private ExtensionReply list(ExtensionRequest request) {

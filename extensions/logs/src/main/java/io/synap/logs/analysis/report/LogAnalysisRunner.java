@@ -164,7 +164,8 @@ final class LogAnalysisRunner implements AutoCloseable {
 
     /** Returns the project's next job. If there is none, removes its queue and returns null. */
     private synchronized @Nullable RunningLogAnalysis pollNext(String project) {
-        RunningLogAnalysis job = Objects.requireNonNull(projectQueues.get(project)).poll();
+        RunningLogAnalysis job =
+                Objects.requireNonNull(projectQueues.get(project)).poll();
         if (job == null) {
             projectQueues.remove(project);
         }
@@ -215,7 +216,8 @@ final class LogAnalysisRunner implements AutoCloseable {
                 return;
             }
             String reason = failureMessage(job, e);
-            analysis = analysisStore.change(job.id(), current -> current.ended(AnalysisMetadata.FAILED, reason, null, now()));
+            analysis = analysisStore.change(
+                    job.id(), current -> current.ended(AnalysisMetadata.FAILED, reason, null, now()));
         }
         if (analysis.map(AnalysisMetadata::hasEnded).orElse(true)) {
             onEnded(job.id(), analysis);
@@ -242,7 +244,8 @@ final class LogAnalysisRunner implements AutoCloseable {
         job.publishProgress(AnalysisMetadata.RUNNING, 0);
         String fingerprint = analysisAttempt.fingerprint();
         Optional<LogAnalysisAttempt.Result> result = job.isLarge()
-                ? scanExecutor.runWithinHeapLimit(job.id().project(), HEAP_WAIT, () -> analysisAttempt.run(progress(job)))
+                ? scanExecutor.runWithinHeapLimit(
+                        job.id().project(), HEAP_WAIT, () -> analysisAttempt.run(progress(job)))
                 : analysisAttempt.run(progress(job));
         return analysisStore.change(
                 job.id(),

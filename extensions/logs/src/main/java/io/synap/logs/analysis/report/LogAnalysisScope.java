@@ -33,15 +33,16 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
     private static final int DETECTOR_VERSION = 2;
 
     private static final int BYTES_MAX = 4096;
-    private static final Set<String> NON_FILTER_ARGUMENTS = Set.of("project", "file", "room", "name", "refresh", "wait");
+    private static final Set<String> NON_FILTER_ARGUMENTS =
+            Set.of("project", "file", "room", "name", "refresh", "wait");
 
     /** Parses the scope, and checks that its file exists or that the caller may read its room. */
     static LogAnalysisScope of(ExtensionRequest request, LogProjectStore store) {
         ObjectNode filters = SnakeCaseJson.object();
         request.arguments()
                 .propertyStream()
-                .filter(argument ->
-                        !NON_FILTER_ARGUMENTS.contains(argument.getKey()) && !argument.getValue().isNull())
+                .filter(argument -> !NON_FILTER_ARGUMENTS.contains(argument.getKey())
+                        && !argument.getValue().isNull())
                 .sorted(Map.Entry.comparingByKey())
                 .forEach(argument -> filters.set(argument.getKey(), argument.getValue()));
         LogAnalysisScope scope = new LogAnalysisScope(request.text(FILE, ""), request.text(ROOM, ""), filters);
@@ -99,10 +100,15 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
             UploadedFileMetadata stored = storedFile(store, rooms.project());
             MiningCheckpoint checkpoint = rooms.checkpoint();
             // The retention removes the oldest records, so it has not reached the file while older ones are there.
-            boolean isFileIntact = inputRoom.oldest()
+            boolean isFileIntact = inputRoom
+                    .oldest()
                     .filter(oldest -> oldest.toEpochMilli() < stored.createdMillis())
                     .isPresent();
-            parts.add(List.of(stored, checkpoint.controlOffset(), checkpoint.remineOffset(), isFileIntact ? -1 : inputRoom.firstOffset()));
+            parts.add(List.of(
+                    stored,
+                    checkpoint.controlOffset(),
+                    checkpoint.remineOffset(),
+                    isFileIntact ? -1 : inputRoom.firstOffset()));
         }
         return SnakeCaseJson.digest(parts.toArray()).substring(0, 24);
     }

@@ -144,7 +144,8 @@ final class LogAnalysisStore {
     Stream<AnalysisMetadata> completed() {
         return latestEvents()
                 .map(LogAnalysisStore::read)
-                .filter(analysis -> analysis.deletedMs() == 0 && analysis.state().outcome() != null);
+                .filter(analysis ->
+                        analysis.deletedMs() == 0 && analysis.state().outcome() != null);
     }
 
     /** @throws SynapException ANALYSIS_NOT_FOUND, also if it is deleted */
@@ -219,7 +220,8 @@ final class LogAnalysisStore {
         byte[] report = deflated(storedForm(result.report()));
         byte[] comparisonInput = deflated(result.comparisonInput());
         long offset = results.publishAll(List.of(
-                        NewEvent.of(report).key(id), NewEvent.of(comparisonInput).key(id + "/inventory")))
+                        NewEvent.of(report).key(id),
+                        NewEvent.of(comparisonInput).key(id + "/inventory")))
                 .getFirst()
                 .offset();
         AnalysisReport.Summary summary = result.report().summary();

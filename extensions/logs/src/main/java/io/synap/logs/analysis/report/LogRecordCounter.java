@@ -68,7 +68,8 @@ final class LogRecordCounter {
         Variant dominantVariant() {
             return Collections.max(
                     variants.values(),
-                    Comparator.comparing((Variant variant) -> variant.level).thenComparingLong(variant -> variant.count));
+                    Comparator.comparing((Variant variant) -> variant.level)
+                            .thenComparingLong(variant -> variant.count));
         }
 
         private void add(Found record) {
@@ -142,10 +143,12 @@ final class LogRecordCounter {
 
     /** Returns the patterns with their current templates, most frequent first. */
     List<PatternCounts> patterns(PatternLookup patternLookup) {
-        patterns.forEach((id, pattern) -> patternLookup.find(id)
+        patterns.forEach((id, pattern) -> patternLookup
+                .find(id)
                 .ifPresent(summary -> pattern.template = TextTruncation.truncate(summary.template(), TEXT_CHARS_MAX)));
         return patterns.values().stream()
-                .sorted(Comparator.comparingLong((PatternCounts pattern) -> -pattern.count).thenComparing(pattern -> pattern.id))
+                .sorted(Comparator.comparingLong((PatternCounts pattern) -> -pattern.count)
+                        .thenComparing(pattern -> pattern.id))
                 .toList();
     }
 
@@ -163,9 +166,10 @@ final class LogRecordCounter {
 
     List<AnalysisReport.Step> timeline() {
         List<AnalysisReport.Step> timeline = new ArrayList<>();
-        timeBuckets.byStart()
-                .forEach((start, bucket) -> timeline.add(
-                        new AnalysisReport.Step(start, timeBuckets.widthMillis(), bucket.count(), (long) bucket.sum())));
+        timeBuckets
+                .byStart()
+                .forEach((start, bucket) -> timeline.add(new AnalysisReport.Step(
+                        start, timeBuckets.widthMillis(), bucket.count(), (long) bucket.sum())));
         return timeline;
     }
 }

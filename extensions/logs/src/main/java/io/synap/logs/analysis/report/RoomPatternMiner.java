@@ -75,7 +75,8 @@ final class RoomPatternMiner {
                 progress);
     }
 
-    private boolean forEachEntry(BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredLogScan.Progress progress) {
+    private boolean forEachEntry(
+            BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredLogScan.Progress progress) {
         LogStreamParser parser = new LogStreamParser("", formats);
         double eventsRead = 0;
         Iterator<RoomEvent<byte[]>> events = rooms.room(room.room())

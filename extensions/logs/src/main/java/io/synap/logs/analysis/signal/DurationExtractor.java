@@ -102,7 +102,9 @@ public final class DurationExtractor {
     }
 
     private static void add(String key, Name name, Value value, Map<String, Double> durations) {
-        double millis = Double.isNaN(value.millis()) && name.unitMillis() > 0 ? value.number() * name.unitMillis() : value.millis();
+        double millis = Double.isNaN(value.millis()) && name.unitMillis() > 0
+                ? value.number() * name.unitMillis()
+                : value.millis();
         if (name.isElapsedTime() && millis <= MILLIS_MAX && durations.size() < PER_ENTRY_MAX) {
             durations.putIfAbsent(key, millis);
         }
@@ -194,7 +196,9 @@ public final class DurationExtractor {
     /** Returns the end of a number, including decimals and thousands separators. */
     private static int numberEnd(String text, int start) {
         int index = digitsEnd(text, start);
-        while (text.startsWith(",", index) && digitsEnd(text, index + 1) == index + 4 && index - start < WORD_CHARS_MAX) {
+        while (text.startsWith(",", index)
+                && digitsEnd(text, index + 1) == index + 4
+                && index - start < WORD_CHARS_MAX) {
             index += 4;
         }
         return text.startsWith(".", index) && isDigit(text, index + 1) ? digitsEnd(text, index + 1) : index;

@@ -27,9 +27,7 @@ public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
     public static @Nullable LoggedRequest of(ParsedLogEntry entry) {
         String status = firstAttribute(entry, HttpRequestAttributes.STATUSES);
         String message = entry.message();
-        if (status.length() == 3
-                && status.chars().allMatch(c -> c >= '0' && c <= '9')
-                && status.charAt(0) <= '5') {
+        if (status.length() == 3 && status.chars().allMatch(c -> c >= '0' && c <= '9') && status.charAt(0) <= '5') {
             String path = firstAttribute(entry, HttpRequestAttributes.PATHS);
             return new LoggedRequest(
                     route(firstAttribute(entry, HttpRequestAttributes.METHODS), path),

@@ -104,14 +104,19 @@ public final class AiGateway {
         }
         AiRequest aiRequest = new AiRequest(system, messages, options, chunkSink);
         try {
-            return cache().get(projectDefinition, fallbackOrder, aiRequest, () -> generateWithFallback(fallbackOrder, aiRequest));
+            return cache().get(
+                            projectDefinition,
+                            fallbackOrder,
+                            aiRequest,
+                            () -> generateWithFallback(fallbackOrder, aiRequest));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
     }
 
-    private Answer generateWithFallback(List<String> fallbackOrder, AiRequest aiRequest) throws IOException, InterruptedException {
+    private Answer generateWithFallback(List<String> fallbackOrder, AiRequest aiRequest)
+            throws IOException, InterruptedException {
         List<String> reasons = new ArrayList<>();
         boolean anyRetryable = false;
         for (String choice : fallbackOrder) {

@@ -126,7 +126,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
      *
      * @throws AiProviderFailure if the provider does not return a valid event stream
      */
-    void post(URI url, Map<String, String> headers, byte[] body, Events eventHandler) throws IOException, InterruptedException {
+    void post(URI url, Map<String, String> headers, byte[] body, Events eventHandler)
+            throws IOException, InterruptedException {
         CompletableFuture<?> response = outboundTransport.send("POST", url, addresses(url), headers, body, this);
         mayHaveReachedProvider = true;
         try {
@@ -318,13 +319,17 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         JsonNode message = error.isTextual() ? error : error.path(error.has("message") ? "message" : "detail");
         String providerMessage = message.isContainerNode() ? message.toString() : message.asText("");
         return AiProviderFailure.of(
-                code, error, redactApiKey(providerMessage), AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
+                code,
+                error,
+                redactApiKey(providerMessage),
+                AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
     }
 
     /** Shortens a message to one line, and replaces each word that contains part of the API key or a masked key. */
     private String redactApiKey(String providerMessage) {
         int length = Math.min(KEY_PART_CHARS, key.length());
-        String text = TextTruncation.truncate(providerMessage, 4 * PROVIDER_MESSAGE_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
+        String text = TextTruncation.truncate(providerMessage, 4 * PROVIDER_MESSAGE_CHARS_MAX)
+                .replaceAll("[\\p{Cc}\\s]+", " ");
         String clean = WORD.matcher(text).replaceAll(word -> {
             boolean isKey = !key.isEmpty()
                     && (word.group().contains("***")

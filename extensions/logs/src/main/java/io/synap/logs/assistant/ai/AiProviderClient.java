@@ -75,7 +75,8 @@ final class AiProviderClient {
         if (model.equals(providerSettings.model())) {
             lastUsedBreaker = defaultBreaker;
         } else {
-            lastUsedBreaker = breakersByModel.computeIfAbsent(model, _ -> newBreaker(providerSettings.name() + ":" + model));
+            lastUsedBreaker =
+                    breakersByModel.computeIfAbsent(model, _ -> newBreaker(providerSettings.name() + ":" + model));
             breakersByModel.putLast(model, lastUsedBreaker);
             if (breakersByModel.size() > OTHER_BREAKERS_MAX) {
                 breakersByModel.pollFirstEntry();
@@ -88,7 +89,9 @@ final class AiProviderClient {
     synchronized List<AiCircuitBreaker.Status> breakers() {
         return Stream.concat(
                         Stream.of(defaultBreaker.status()),
-                        breakersByModel.values().stream().map(AiCircuitBreaker::status).filter(breakerStatus -> breakerStatus.failures() > 0))
+                        breakersByModel.values().stream()
+                                .map(AiCircuitBreaker::status)
+                                .filter(breakerStatus -> breakerStatus.failures() > 0))
                 .toList();
     }
 
@@ -164,8 +167,7 @@ final class AiProviderClient {
             return answer;
         } catch (AiProviderFailure e) {
             status = e.kind.name().toLowerCase(Locale.ROOT);
-            boolean isFault =
-                    e.kind != AiProviderFailure.Kind.REFUSED && e.kind != AiProviderFailure.Kind.DAILY_LIMIT;
+            boolean isFault = e.kind != AiProviderFailure.Kind.REFUSED && e.kind != AiProviderFailure.Kind.DAILY_LIMIT;
             if (isFault && breaker.recordFailure(permit, String.valueOf(e.getMessage()))) {
                 // Do not log the provider's message, which can quote the prompt.
                 LOG.warn("the circuit breaker of the AI provider {} has opened: {}", providerSettings.name(), status);
@@ -174,7 +176,8 @@ final class AiProviderClient {
         } finally {
             breaker.releasePermit(permit);
             counters.count(status);
-            aiCounters.durations.accept(providerSettings.name(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+            aiCounters.durations.accept(
+                    providerSettings.name(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
         }
     }
 
@@ -182,12 +185,15 @@ final class AiProviderClient {
      * Calls the model under the daily quota. An interrupted call keeps its reservation, because usage is reported only
      * at the end.
      */
-    private AiGateway.Answer generateWithinQuota(String model, AiRequest aiRequest, long deadline, boolean requestsUsage)
+    private AiGateway.Answer generateWithinQuota(
+            String model, AiRequest aiRequest, long deadline, boolean requestsUsage)
             throws IOException, InterruptedException {
-        AiHttpExchange exchange = new AiHttpExchange(providerSettings, settings, outboundTransport, clock, aiRequest, deadline);
+        AiHttpExchange exchange =
+                new AiHttpExchange(providerSettings, settings, outboundTransport, clock, aiRequest, deadline);
         DailyTokenQuota.Reservation reservation = dailyQuota.reserve(aiRequest);
         try {
-            AiGateway.Answer answer = ChatModelCall.generate(providerSettings, model, aiRequest, exchange, counters, requestsUsage);
+            AiGateway.Answer answer =
+                    ChatModelCall.generate(providerSettings, model, aiRequest, exchange, counters, requestsUsage);
             dailyQuota.settle(reservation, answer);
             return answer;
         } finally {

@@ -25,7 +25,9 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
 
     void register(ExtensionHandler.Registry handlers) {
         handlers.add(AiProviderDescriptors.GET_AI, request -> replyWithProviders(request.project()));
-        handlers.add(AiProviderDescriptors.SET_AI, request -> setProviders(request, Optional.of(parseFallbackOrder(request))));
+        handlers.add(
+                AiProviderDescriptors.SET_AI,
+                request -> setProviders(request, Optional.of(parseFallbackOrder(request))));
         handlers.add(AiProviderDescriptors.RESET_AI, request -> setProviders(request, Optional.empty()));
         handlers.add(AiProviderDescriptors.TEST_AI, this::test);
         handlers.add(AiProviderDescriptors.LIST_BREAKERS, _ -> breakers());
@@ -37,7 +39,8 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
 
     private static List<String> parseFallbackOrder(ExtensionRequest request) {
         JsonNode providersJson = request.json(PROVIDERS);
-        if ((request.has(PROVIDERS) && !providersJson.isArray()) || !providersJson.valueStream().allMatch(JsonNode::isTextual)) {
+        if ((request.has(PROVIDERS) && !providersJson.isArray())
+                || !providersJson.valueStream().allMatch(JsonNode::isTextual)) {
             throw ExtensionRequest.invalid("providers must be a list of names, each with an optional :MODEL");
         }
         return providersJson.valueStream().map(JsonNode::textValue).toList();
@@ -53,10 +56,14 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
     private ExtensionReply replyWithProviders(String project) {
         List<Offered> available = providerRegistry.all().stream()
                 .map(provider -> provider.providerSettings)
-                .map(provider -> new Offered(provider.name(), provider.type().name().toLowerCase(Locale.ROOT), provider.model()))
+                .map(provider ->
+                        new Offered(provider.name(), provider.type().name().toLowerCase(Locale.ROOT), provider.model()))
                 .toList();
-        return ExtensionReply.of(
-                new Shown(project, providerRegistry.fallbackOrder(project), providerRegistry.projectOverride(project).isEmpty(), available));
+        return ExtensionReply.of(new Shown(
+                project,
+                providerRegistry.fallbackOrder(project),
+                providerRegistry.projectOverride(project).isEmpty(),
+                available));
     }
 
     private ExtensionReply test(ExtensionRequest request) throws IOException {
@@ -68,7 +75,9 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
     private ExtensionReply breakers() {
         return ExtensionReply.of(Map.of(
                 "breakers",
-                providerRegistry.all().stream().flatMap(provider -> provider.breakers().stream()).toList()));
+                providerRegistry.all().stream()
+                        .flatMap(provider -> provider.breakers().stream())
+                        .toList()));
     }
 
     private ExtensionReply resetBreakers(ExtensionRequest request) {

@@ -84,7 +84,9 @@ final class AiProviderFailure extends RuntimeException {
                     Kind.MISCONFIGURED,
                     "the provider does not accept the key (" + status + "); correct it in the server's settings");
         }
-        if (status == 402 || errorText.contains("insufficient_quota") || errorText.contains("credit balance is too low")) {
+        if (status == 402
+                || errorText.contains("insufficient_quota")
+                || errorText.contains("credit balance is too low")) {
             return new AiProviderFailure(
                     Kind.QUOTA, "the quota is used up" + statusDetail + "add credit, or choose another provider");
         }
@@ -92,13 +94,16 @@ final class AiProviderFailure extends RuntimeException {
             return new AiProviderFailure(
                     Kind.REFUSED,
                     providerMessage.isBlank()
-                            ? "the provider does not know the path" + statusDetail + "check its url, which often ends in /v1"
+                            ? "the provider does not know the path" + statusDetail
+                                    + "check its url, which often ends in /v1"
                             : "the provider does not know the model" + statusDetail + "choose another");
         }
         if (status == 429) {
             String when = retryAfter.isZero() ? "later" : "in " + retryAfter.toSeconds() + " s";
             return new AiProviderFailure(
-                    Kind.RATE_LIMITED, "a rate limit or quota is reached" + statusDetail + "try again " + when, retryAfter);
+                    Kind.RATE_LIMITED,
+                    "a rate limit or quota is reached" + statusDetail + "try again " + when,
+                    retryAfter);
         }
         if (status >= 500 || status == 408) {
             return new AiProviderFailure(

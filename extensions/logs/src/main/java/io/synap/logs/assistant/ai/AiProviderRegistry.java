@@ -65,9 +65,10 @@ final class AiProviderRegistry {
 
     /** @param order empty to use the default of the server */
     void set(String project, Optional<List<String>> order) {
-        order.flatMap(choices -> AiSettings.validateChoices(choices, settings.providers())).ifPresent(problem -> {
-            throw ExtensionRequest.invalid(problem);
-        });
+        order.flatMap(choices -> AiSettings.validateChoices(choices, settings.providers()))
+                .ifPresent(problem -> {
+                    throw ExtensionRequest.invalid(problem);
+                });
         metadata.addToProject(
                 project,
                 () -> order.ifPresentOrElse(

@@ -37,8 +37,8 @@ final class AiResponseCache {
         long entryWeightMin = settings.cacheBytesMax() / Math.max(1, settings.cacheEntriesMax());
         answers = Caffeine.newBuilder()
                 .maximumWeight(entryWeightMin * settings.cacheEntriesMax())
-                .weigher((String _, AiGateway.Answer answer) ->
-                        (int) Math.max(entryWeightMin, ENTRY_BYTES + 2L * answer.text().length()))
+                .weigher((String _, AiGateway.Answer answer) -> (int) Math.max(
+                        entryWeightMin, ENTRY_BYTES + 2L * answer.text().length()))
                 .expireAfterWrite(settings.cacheAge())
                 .ticker(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis()))
                 .executor(Runnable::run)

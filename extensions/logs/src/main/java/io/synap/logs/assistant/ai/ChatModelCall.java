@@ -138,7 +138,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         exchange.post(URI.create(request.url()), headers, body, (name, data, json) -> {
             int previousLength = chat.text.length();
             chat.isDone |= data.equals(DONE);
-            chat.decode(() -> listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, normalizeEvent(data, json))));
+            chat.decode(() ->
+                    listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, normalizeEvent(data, json))));
             String chunk = chat.answerDeltaSince(previousLength);
             if (!chunk.isEmpty()) {
                 aiRequest.deliver(chunk);

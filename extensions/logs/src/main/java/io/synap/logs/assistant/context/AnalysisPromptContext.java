@@ -113,8 +113,8 @@ public final class AnalysisPromptContext {
         OutputDetailLevel tier = budget < 2 * OutputDetailLevel.MINIMAL.tokensMax()
                 ? OutputDetailLevel.MINIMAL
                 : OutputDetailLevel.STANDARD;
-        ObjectNode json = TokenBudget.of(evidence(tier, redactor), tier, budget, "", null)
-                .json();
+        ObjectNode json =
+                TokenBudget.of(evidence(tier, redactor), tier, budget, "", null).json();
         ObjectNode data = json.withObjectProperty("data");
         return json.has("omitted") ? data.set("omitted", json.get("omitted")) : data;
     }
@@ -231,7 +231,8 @@ public final class AnalysisPromptContext {
                 .map(id -> reportPatterns.stream()
                         .filter(each -> each.patternId().equals(id))
                         .findFirst()
-                        .orElseGet(() -> classified(stored.getWithExample(StoredPatternReader.checkId(id)), classifier)))
+                        .orElseGet(
+                                () -> classified(stored.getWithExample(StoredPatternReader.checkId(id)), classifier)))
                 .toList();
         return PROBLEM.ofAll(patterns, OutputDetailLevel.STANDARD, redactor);
     }

@@ -34,7 +34,8 @@ public final class PromptContextCommands {
         OutputDetailLevel tier = OutputDetailLevel.of(request.text(TIER, OutputDetailLevel.STANDARD.text()));
         String cursor = request.has(CURSOR) ? request.text(CURSOR) : null;
         // A cursor stays pinned to its analysis, even if a newer one completes.
-        String cursorAnalysisId = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
+        String cursorAnalysisId =
+                cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
         AnalysisPromptContext context =
                 AnalysisPromptContext.of(store, request.project(), request.text(TICKET_ANALYSIS, cursorAnalysisId));
         String id = context.analysis().map(CompletedAnalysis::id).orElse("");

@@ -52,7 +52,8 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
             }
             if (field.contains("@")) {
                 selected.put(parts[0], Instant.ofEpochMilli(value.asLong()).toString());
-            } else if ((path.endsWith("example") || path.endsWith("template")) && value.asText().length() >= STORED_CHARS) {
+            } else if ((path.endsWith("example") || path.endsWith("template"))
+                    && value.asText().length() >= STORED_CHARS) {
                 selected.put(parts[0], redactor.apply(withoutLastWord(value.asText())) + "...");
             } else {
                 boolean isId = IDS.contains(path.substring(path.lastIndexOf('/') + 1));

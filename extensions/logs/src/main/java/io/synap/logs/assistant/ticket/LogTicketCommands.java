@@ -48,7 +48,9 @@ public final class LogTicketCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(TicketDescriptors.CREATE_TICKET, this::create);
         handlers.add(TicketDescriptors.LIST_TICKETS, this::list);
-        handlers.add(TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(withConsoleLink(request, json(get(request)))));
+        handlers.add(
+                TicketDescriptors.GET_TICKET,
+                request -> ExtensionReply.of(withConsoleLink(request, json(get(request)))));
         handlers.add(TicketDescriptors.UPDATE_TICKET, this::update);
         handlers.add(TicketDescriptors.DELETE_TICKET, this::delete);
     }

@@ -28,7 +28,10 @@ final class KeyedTokenBuckets implements TimeMeter {
     /** @param refillInterval the time to refill one token */
     KeyedTokenBuckets(InstantSource clock, int size, Duration refillInterval) {
         this.clock = clock;
-        this.limit = Bandwidth.builder().capacity(size).refillGreedy(1, refillInterval).build();
+        this.limit = Bandwidth.builder()
+                .capacity(size)
+                .refillGreedy(1, refillInterval)
+                .build();
     }
 
     /** Takes a token and returns 0, or else returns the milliseconds until there is one. */

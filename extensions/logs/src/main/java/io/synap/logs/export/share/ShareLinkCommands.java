@@ -8,7 +8,6 @@ import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
 import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
 import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
 
-import io.synap.protocol.text.Plural;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -22,6 +21,7 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -114,7 +114,8 @@ public final class ShareLinkCommands {
         links.add(link);
         Map<String, String> details = new HashMap<>(auditDetails(link));
         Stream.of("expires_ms", "max_views", "has_password", "redact")
-                .forEach(field -> details.put(field, link.toJson(now).path(field).asText("")));
+                .forEach(
+                        field -> details.put(field, link.toJson(now).path(field).asText("")));
         request.caller().audit("share.created", details);
         return ExtensionReply.of(link.toJson(now).put("url", request.link(settings, token.path())));
     }
@@ -124,7 +125,8 @@ public final class ShareLinkCommands {
         long ttlMillis = request.integer(EXPIRES_IN_MS, Math.min(DEFAULT_TTL_MILLIS, ttlMillisMax));
         if (ttlMillis > ttlMillisMax) {
             throw ExtensionRequest.invalid(
-                    "a link lasts at most " + Plural.of(settings.shareLifeMax().toDays(), "day") + " (logs.share_days_max); expires_in_ms must be at most " + ttlMillisMax);
+                    "a link lasts at most " + Plural.of(settings.shareLifeMax().toDays(), "day")
+                            + " (logs.share_days_max); expires_in_ms must be at most " + ttlMillisMax);
         }
         return ttlMillis;
     }

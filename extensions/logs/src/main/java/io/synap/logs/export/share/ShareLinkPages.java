@@ -42,7 +42,9 @@ public final class ShareLinkPages {
         long remainingViews = link.maxViews() - link.views();
         String views = link.maxViews() == 0
                 ? ""
-                : remainingViews == 1 ? " It shows the report one more time." : " It shows the report " + remainingViews + " more times.";
+                : remainingViews == 1
+                        ? " It shows the report one more time."
+                        : " It shows the report " + remainingViews + " more times.";
         String alert = problem.isEmpty() ? "" : "<p role=\"alert\">" + toHtmlSentences(problem) + "</p>";
         String field = link.hasPassword()
                 ? "<label>Password<input type=\"password\" name=\"password\" autocomplete=\"off\" required"

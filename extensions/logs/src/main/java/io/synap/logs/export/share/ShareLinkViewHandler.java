@@ -88,8 +88,12 @@ final class ShareLinkViewHandler {
 
     private ShareLink findActiveLink() {
         ShareLinkToken token = new ShareLinkToken(request.text(TOKEN));
-        ShareLink link = dependencies.rateLimiter()
-                .find(network, token.id(), () -> dependencies.links().find(token.id()).filter(token::matches))
+        ShareLink link = dependencies
+                .rateLimiter()
+                .find(
+                        network,
+                        token.id(),
+                        () -> dependencies.links().find(token.id()).filter(token::matches))
                 .orElseThrow(this::unknownLink);
         auditDetails.putAll(ShareLinkCommands.auditDetails(link));
         dependencies.rateLimiter().chargeVisit(network, link);
@@ -97,10 +101,10 @@ final class ShareLinkViewHandler {
         try {
             var _ = CompletedAnalysis.read(dependencies.store(), link.project(), link.analysisId());
         } catch (SynapException e) {
-            boolean isDeleted =
-                    e.code() == ErrorCode.PROJECT_NOT_FOUND || e.code() == ErrorCode.ANALYSIS_NOT_FOUND;
+            boolean isDeleted = e.code() == ErrorCode.PROJECT_NOT_FOUND || e.code() == ErrorCode.ANALYSIS_NOT_FOUND;
             throw isDeleted
-                    ? refusal(ErrorCode.SHARE_ENDED, "deleted", "the report of this link was deleted" + ASK_FOR_LINK_HINT)
+                    ? refusal(
+                            ErrorCode.SHARE_ENDED, "deleted", "the report of this link was deleted" + ASK_FOR_LINK_HINT)
                     : e;
         }
         return link;
@@ -173,7 +177,8 @@ final class ShareLinkViewHandler {
                     ? SnakeCaseJson.read(body, JsonNode.class).path("password").asText("")
                     : Stream.of(text.split("&", -1))
                             .filter(field -> field.startsWith(PASSWORD_FIELD_PREFIX))
-                            .map(field -> URLDecoder.decode(field.substring(PASSWORD_FIELD_PREFIX.length()), StandardCharsets.UTF_8))
+                            .map(field -> URLDecoder.decode(
+                                    field.substring(PASSWORD_FIELD_PREFIX.length()), StandardCharsets.UTF_8))
                             // Strip the trailing newline of a password file. Link passwords never contain one.
                             .map(password -> password.replaceFirst("\\r?\\n\\z", ""))
                             .findFirst()
@@ -190,7 +195,8 @@ final class ShareLinkViewHandler {
                     ErrorCode.SHARE_PASSWORD,
                     "the link needs a password; open it in a browser, or POST the field password as a form or as JSON");
         }
-        if (!dependencies.rateLimiter()
+        if (!dependencies
+                .rateLimiter()
                 .tryPassword(
                         network,
                         link,
@@ -206,7 +212,8 @@ final class ShareLinkViewHandler {
     /** Renders the report, then durably counts the view, and only then sends the report. */
     private ExtensionReply serveReport(ShareLink link, ExportFormat format) throws IOException {
         ByteArrayOutputStream report = new ByteArrayOutputStream();
-        dependencies.exporter()
+        dependencies
+                .exporter()
                 .write(
                         link.project(),
                         link.analysisId(),
@@ -217,7 +224,8 @@ final class ShareLinkViewHandler {
             throw new IOException("the client disconnected");
         }
         if (!request.method().equals("HEAD")) {
-            var _ = dependencies.links()
+            var _ = dependencies
+                    .links()
                     .update(link.id(), current -> {
                         requireActive(current);
                         return current.withView(dependencies.store().clock().millis());

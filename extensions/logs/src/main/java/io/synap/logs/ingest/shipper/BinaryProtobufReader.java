@@ -128,7 +128,8 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
     }
 
     private byte[] content() {
-        return Arrays.copyOfRange(bytes, contentStart(), Math.min(position(), contentStart() + IngestTextDecoder.BYTES_MAX));
+        return Arrays.copyOfRange(
+                bytes, contentStart(), Math.min(position(), contentStart() + IngestTextDecoder.BYTES_MAX));
     }
 
     private int contentStart() {

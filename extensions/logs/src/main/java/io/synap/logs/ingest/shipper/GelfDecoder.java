@@ -35,7 +35,8 @@ public final class GelfDecoder {
         // A zlib header has the compression method (8, deflate) in the low four bits of the first byte.
         boolean isZlib = message.length > 0 && (message[0] & 0x0f) == 8;
         try {
-            byte[] json = new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, reserveHeap).bytes();
+            byte[] json =
+                    new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, reserveHeap).bytes();
             return decode(LazyJsonValue.object(json, 0, json.length));
         } catch (IOException e) {
             throw malformed("the message cannot be decompressed: " + e.getMessage());
@@ -72,7 +73,9 @@ public final class GelfDecoder {
             attributes.rename("level", "default_level");
         }
         // The full message usually repeats the short one, before a stack trace.
-        String text = fullMessage.isEmpty() ? shortMessage : fullMessage.startsWith(shortMessage) ? fullMessage : shortMessage + "\n" + fullMessage;
+        String text = fullMessage.isEmpty()
+                ? shortMessage
+                : fullMessage.startsWith(shortMessage) ? fullMessage : shortMessage + "\n" + fullMessage;
         String stream = attributes.get("host") + " " + attributes.get("container_name") + (isDocker ? " " + level : "");
         return IngestTextDecoder.line(text, stream.strip(), timeNanos, attributes.map(), false);
     }

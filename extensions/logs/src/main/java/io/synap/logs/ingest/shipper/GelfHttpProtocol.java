@@ -34,7 +34,8 @@ final class GelfHttpProtocol implements IngestProtocol {
     /** Whether the body is one JSON object or array, which may span several lines. */
     private static boolean isSingleJsonValue(byte[] body) {
         try {
-            int end = LazyJsonValue.first(body, 0, body.length).validateShallow().end();
+            int end =
+                    LazyJsonValue.first(body, 0, body.length).validateShallow().end();
             return LazyJsonValue.skipBlanks(body, end, body.length) == body.length;
         } catch (SynapException e) {
             return false;

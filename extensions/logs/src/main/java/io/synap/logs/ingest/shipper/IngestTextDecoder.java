@@ -29,10 +29,12 @@ public final class IngestTextDecoder {
      * Builds a line without its trailing newline. Multi-line text counts as a complete entry; shippers that tail files
      * send a stack trace line by line.
      */
-    static RawLogLine line(String text, String stream, long timeNanos, Map<String, String> attributes, boolean isCompleteEntry) {
+    static RawLogLine line(
+            String text, String stream, long timeNanos, Map<String, String> attributes, boolean isCompleteEntry) {
         int end = text.length() - (text.endsWith("\r\n") ? 2 : text.endsWith("\n") ? 1 : 0);
         String line = text.substring(0, end);
-        return new RawLogLine(line, stream, Math.max(0, timeNanos), attributes, isCompleteEntry || line.indexOf('\n') >= 0);
+        return new RawLogLine(
+                line, stream, Math.max(0, timeNanos), attributes, isCompleteEntry || line.indexOf('\n') >= 0);
     }
 
     public static String contentType(ExtensionRequest request) {

@@ -29,7 +29,8 @@ final class KubernetesMetadata {
         String app = "";
         for (LazyJsonValue field : kubernetes.members()) {
             switch (field.name()) {
-                case "namespace_name", "pod_namespace", "namespace" -> attributes.put("k8s.namespace.name", name(field));
+                case "namespace_name", "pod_namespace", "namespace" ->
+                    attributes.put("k8s.namespace.name", name(field));
                 case "pod_name", "pod" -> attributes.put("k8s.pod.name", name(field));
                 case "container_name", "container" -> attributes.put("k8s.container.name", name(field));
                 case "host", "pod_node_name", "node" -> attributes.put("k8s.node.name", name(field));

@@ -31,7 +31,8 @@ public final class LazyJsonValue {
         if (from == limit) {
             throw expected("a value", from);
         }
-        this.to = isString() ? stringEnd(from, limit) : isObject() || isArray() ? bracketsEnd(limit) : literalEnd(limit);
+        this.to =
+                isString() ? stringEnd(from, limit) : isObject() || isArray() ? bracketsEnd(limit) : literalEnd(limit);
     }
 
     /** The first value in a range. */

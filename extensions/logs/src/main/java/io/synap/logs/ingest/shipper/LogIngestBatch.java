@@ -113,7 +113,8 @@ public final class LogIngestBatch {
     /** Returns when the lines are on disk. */
     Receipt commit() {
         ingester.countProblem(IngestProblem.REJECTED, rejected);
-        Receipt receipt = new Receipt(ingester.pendingLines(), rejected, ingester.problemCount(IngestProblem.CUT), reasons);
+        Receipt receipt =
+                new Receipt(ingester.pendingLines(), rejected, ingester.problemCount(IngestProblem.CUT), reasons);
         ingester.commit("", false);
         return receipt;
     }

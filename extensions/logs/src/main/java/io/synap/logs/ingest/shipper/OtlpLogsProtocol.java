@@ -2,7 +2,6 @@ package io.synap.logs.ingest.shipper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.protocol.text.Plural;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
@@ -10,6 +9,7 @@ import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LokiStreamLabels;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.Plural;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.HashMap;
@@ -72,7 +72,10 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         LogIngestBatch.Receipt receipt = ingestBatch.commit();
         String message = receipt.rejected() > 0
                 ? receipt.explanation()
-                : receipt.cut() > 0 ? Plural.of(receipt.cut(), "record was too large and was", "records were too large and were") + " truncated" : "";
+                : receipt.cut() > 0
+                        ? Plural.of(receipt.cut(), "record was too large and was", "records were too large and were")
+                                + " truncated"
+                        : "";
         return exportResponse(request, "rejectedLogRecords", receipt.rejected(), message);
     }
 

@@ -28,7 +28,8 @@ final class SynapLogBatchDecoder {
     static void read(JsonNode lines, LogIngestBatch ingestBatch) {
         for (JsonNode element : lines) {
             if (element.isTextual() || element.isObject()) {
-                ingestBatch.add(line(element.isObject() ? element.toString() : element.textValue(), element.isObject()));
+                ingestBatch.add(
+                        line(element.isObject() ? element.toString() : element.textValue(), element.isObject()));
             } else {
                 ingestBatch.reject(WRONG_TYPE);
             }

@@ -96,7 +96,8 @@ final class GelfChunkAssembler {
 
     /** Drops incomplete messages whose reassembly has timed out. */
     synchronized void expire(long nowNanos) {
-        while (!incomplete.isEmpty() && nowNanos - incomplete.firstEntry().getValue().startNanos >= ASSEMBLY_TIMEOUT_NANOS) {
+        while (!incomplete.isEmpty()
+                && nowNanos - incomplete.firstEntry().getValue().startNanos >= ASSEMBLY_TIMEOUT_NANOS) {
             dropOldest();
         }
     }

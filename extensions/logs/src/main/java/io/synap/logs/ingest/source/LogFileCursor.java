@@ -92,7 +92,8 @@ record LogFileCursor(
             int zeros = 0;
             while (end < limit
                     && zeros < LogLineReader.HOLE_BYTES
-                    && (bytes[end] != lineFeed[0] || bytes[end + lineFeed.length - 1] != lineFeed[lineFeed.length - 1])) {
+                    && (bytes[end] != lineFeed[0]
+                            || bytes[end + lineFeed.length - 1] != lineFeed[lineFeed.length - 1])) {
                 zeros = bytes[end] == 0 && bytes[end + lineFeed.length - 1] == 0 ? zeros + lineFeed.length : 0;
                 end += lineFeed.length;
             }
@@ -103,7 +104,9 @@ record LogFileCursor(
             }
             if (!isSkipping) {
                 consumer.accept(
-                        LogLineReader.text(bytes, position, Math.min(end - position, LogLineReader.LINE_BYTES_MAX), charset), isTruncated);
+                        LogLineReader.text(
+                                bytes, position, Math.min(end - position, LogLineReader.LINE_BYTES_MAX), charset),
+                        isTruncated);
             }
             isSkipping = end == limit && (isTruncated || isSkipping);
             position = Math.min(limit, end + lineFeed.length);
@@ -114,7 +117,9 @@ record LogFileCursor(
     /** Whether at most one line is read. A header row is recognized only with a row below it. */
     private boolean needsFormatDetection(byte[] bytes, long chunkOffset) {
         // A line feed has two bytes in UTF-16.
-        return chunkOffset == 0 && !skipping && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
+        return chunkOffset == 0
+                && !skipping
+                && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
     }
 
     /**
@@ -141,7 +146,12 @@ record LogFileCursor(
     }
 
     private LogFileCursor movedTo(
-            int position, ByteBuffer chunk, long chunkOffset, boolean isSkipping, Charset charset, @Nullable String splitterState) {
+            int position,
+            ByteBuffer chunk,
+            long chunkOffset,
+            boolean isSkipping,
+            Charset charset,
+            @Nullable String splitterState) {
         return chunkOffset + position == offset
                 ? this
                 : new LogFileCursor(
@@ -175,8 +185,9 @@ record LogFileCursor(
             previous = cursor;
             cursor = cursor.read(last, chunkOffset, false, (text, isTruncated) -> {});
         }
-        ExportSplitter splitter =
-                chunkOffset == 0 ? null : ExportSplitter.detect(new EncodedText(start.array(), start.limit(), charset, false));
+        ExportSplitter splitter = chunkOffset == 0
+                ? null
+                : ExportSplitter.detect(new EncodedText(start.array(), start.limit(), charset, false));
         return splitter == null
                 ? cursor
                 : new LogFileCursor(cursor.offset, cursor.head, cursor.tail, false, cursor.encoding, splitter.save());

@@ -148,8 +148,8 @@ final class LogFileFinder {
         Path target = resolveLinks(name);
         String fileName = target.getFileName().toString();
         int dot = fileName.contains(".") ? fileName.lastIndexOf('.') : fileName.length();
-        Pattern names =
-                Pattern.compile(Pattern.quote(fileName) + "[._-]\\d[\\d._T-]*|" + Pattern.quote(fileName.substring(0, dot))
+        Pattern names = Pattern.compile(
+                Pattern.quote(fileName) + "[._-]\\d[\\d._T-]*|" + Pattern.quote(fileName.substring(0, dot))
                         + "[._-]\\d{4}-?\\d\\d-?\\d\\d[\\d._T-]*" + Pattern.quote(fileName.substring(dot)));
         return list(
                 target,
@@ -167,7 +167,8 @@ final class LogFileFinder {
         }
     }
 
-    private static List<FileInfo> list(Path sibling, Predicate<Path> names, Predicate<FileInfo> filter) throws IOException {
+    private static List<FileInfo> list(Path sibling, Predicate<Path> names, Predicate<FileInfo> filter)
+            throws IOException {
         Comparator<FileInfo> byAge =
                 Comparator.comparing(FileInfo::modified).thenComparing(FileInfo::path, Comparator.reverseOrder());
         TreeSet<FileInfo> newest = new TreeSet<>(byAge);
@@ -191,7 +192,11 @@ final class LogFileFinder {
         try {
             BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
             return Optional.of(new FileInfo(
-                    file, String.valueOf(attributes.fileKey()), attributes.size(), attributes.lastModifiedTime(), attributes.isRegularFile()));
+                    file,
+                    String.valueOf(attributes.fileKey()),
+                    attributes.size(),
+                    attributes.lastModifiedTime(),
+                    attributes.isRegularFile()));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }

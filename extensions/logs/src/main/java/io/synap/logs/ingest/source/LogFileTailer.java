@@ -146,7 +146,8 @@ final class LogFileTailer implements LogSourceReader {
 
     private long increasePause() {
         // All sources together poll about one idle file each millisecond.
-        pauseMillis = Math.min(Math.max(PAUSE_MILLIS_MAX, runningSourceCount.getAsLong()), pauseMillis + pauseMillis / 8);
+        pauseMillis =
+                Math.min(Math.max(PAUSE_MILLIS_MAX, runningSourceCount.getAsLong()), pauseMillis + pauseMillis / 8);
         return pauseMillis;
     }
 
@@ -182,7 +183,8 @@ final class LogFileTailer implements LogSourceReader {
         }
         boolean hasMore = read(lines);
         commit(lines);
-        idleListing = hasMore || status.isFailing() || files.stream().anyMatch(tailed -> tailed.rotated) ? null : listing;
+        idleListing =
+                hasMore || status.isFailing() || files.stream().anyMatch(tailed -> tailed.rotated) ? null : listing;
         pauseMillis = Objects.equals(before, committed) ? increasePause() : PAUSE_MILLIS_MIN;
         return hasMore ? 0 : pauseMillis;
     }
@@ -222,14 +224,19 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private void advanceRotationWatermark(FileInfo rotated) {
-        rotationWatermarkMillis = Math.max(rotationWatermarkMillis, rotated.modified().toMillis());
+        rotationWatermarkMillis =
+                Math.max(rotationWatermarkMillis, rotated.modified().toMillis());
     }
 
     /** Finds the file that matches a stored position: under its original name, renamed, or as a copy. */
     private void recover(FilePosition filePosition, int index) throws IOException {
         List<FileInfo> named = finder.findByName(filePosition.name()).stream().toList();
         boolean isInPlace = tryResumeIn(
-                named.stream().filter(info -> info.key().equals(filePosition.key())).toList(), filePosition, index);
+                named.stream()
+                        .filter(info -> info.key().equals(filePosition.key()))
+                        .toList(),
+                filePosition,
+                index);
         if (!isInPlace) {
             rotatedPositions.add(filePosition);
         }
@@ -245,7 +252,10 @@ final class LogFileTailer implements LogSourceReader {
             if (candidate.regular()
                     && !isTailed(candidate)
                     && tryTailIfAllowed(
-                            candidate, index, filePosition.name(), file -> file.matches(filePosition.cursor()) ? filePosition.cursor() : null)) {
+                            candidate,
+                            index,
+                            filePosition.name(),
+                            file -> file.matches(filePosition.cursor()) ? filePosition.cursor() : null)) {
                 return true;
             }
         }
@@ -271,7 +281,8 @@ final class LogFileTailer implements LogSourceReader {
             tailed.rotated = rotated;
         }
         long afterMillis = rotationWatermarkMillis;
-        for (String name : rotatedPositions.stream().map(FilePosition::name).distinct().toList()) {
+        for (String name :
+                rotatedPositions.stream().map(FilePosition::name).distinct().toList()) {
             for (FileInfo info : finder.listRotated(name, afterMillis)) {
                 int index =
                         (int) files.stream().takeWhile(other -> other.rotated).count();
@@ -338,7 +349,8 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /** Skips a rotated file if access is denied, so that it cannot block the source forever. */
-    private boolean tryTailIfAllowed(FileInfo info, int index, String name, CursorSelector selector) throws IOException {
+    private boolean tryTailIfAllowed(FileInfo info, int index, String name, CursorSelector selector)
+            throws IOException {
         try {
             return tryTail(info, index, name, selector);
         } catch (AccessDeniedException | SynapException e) {
@@ -377,7 +389,8 @@ final class LogFileTailer implements LogSourceReader {
             tailed.size = size;
             boolean isFinal = tailed.rotated
                     && (files.size() > 2 * LogFileFinder.FILES_MAX
-                            || clock.millis() - tailed.changedMillis >= (nextFileHasData ? LINGER_MILLIS : LINGER_MILLIS_MAX));
+                            || clock.millis() - tailed.changedMillis
+                                    >= (nextFileHasData ? LINGER_MILLIS : LINGER_MILLIS_MAX));
             LogFileCursor before = tailed.cursor;
             long chunkOffset = before.chunkStart();
             ByteBuffer chunk = tailed.file.read(chunkOffset, chunkOffset + CHUNK_BYTES);
@@ -385,11 +398,12 @@ final class LogFileTailer implements LogSourceReader {
                 return true;
             }
             Map<String, String> attributes = finder.hasPattern() ? Map.of("log.file.name", tailed.name) : Map.of();
-            tailed.cursor = before.read(chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isTruncated) -> {
-                lines.add(new RawLogLine(text, finder.hasPattern() ? tailed.name : "", 0, attributes, false));
-                lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
-                chars[0] += text.length();
-            });
+            tailed.cursor = before.read(
+                    chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isTruncated) -> {
+                        lines.add(new RawLogLine(text, finder.hasPattern() ? tailed.name : "", 0, attributes, false));
+                        lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
+                        chars[0] += text.length();
+                    });
             bytes += tailed.cursor.offset() - before.offset();
             // Each line takes at least one byte, so the byte count is an upper bound of the line count.
             if (bytes >= LogFileCursor.LINES_MAX || chars[0] >= LogFileCursor.EXPORT_CHARS_MAX) {
@@ -430,8 +444,9 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private void commit(LogSourceSink.Batch lines) {
-        SourcePosition position =
-                new SourcePosition(rotationWatermarkMillis, files.stream().map(TailedFile::filePosition).toList());
+        SourcePosition position = new SourcePosition(
+                rotationWatermarkMillis,
+                files.stream().map(TailedFile::filePosition).toList());
         if (!position.equals(committed)) {
             lines.commit(new String(SnakeCaseJson.write(position), UTF_8));
             committed = position;

@@ -43,7 +43,8 @@ final class LogSourceAllowlist {
 
     private static boolean contains(String range, int port) {
         String[] bounds = range.split("-", 2);
-        return port >= Integer.parseInt(bounds[0].strip()) && port <= Integer.parseInt(bounds[bounds.length - 1].strip());
+        return port >= Integer.parseInt(bounds[0].strip())
+                && port <= Integer.parseInt(bounds[bounds.length - 1].strip());
     }
 
     /** Resolves symbolic links in the existing part of the path, and checks that the result is in an allowed folder. */
@@ -63,8 +64,8 @@ final class LogSourceAllowlist {
                 .map(LogSourceAllowlist::resolveLinks)
                 .filter(folder -> realPath.startsWith(folder) && !realPath.equals(folder))
                 .min(Comparator.comparingInt(Path::getNameCount))
-                .orElseThrow(() -> refusal(
-                        displayPath + " is not below a folder of logs.allowed_folders, or is a link that leads out of them"));
+                .orElseThrow(() -> refusal(displayPath
+                        + " is not below a folder of logs.allowed_folders, or is a link that leads out of them"));
     }
 
     private static Path resolveLinks(Path path) {

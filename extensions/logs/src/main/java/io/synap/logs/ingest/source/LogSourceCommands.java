@@ -53,9 +53,11 @@ public final class LogSourceCommands {
         handlers.add(LogSourceDescriptors.LIST_SOURCES, this::list);
         handlers.add(LogSourceDescriptors.GET_SOURCE, this::get);
         handlers.add(
-                LogSourceDescriptors.STOP_SOURCE, request -> toReply(supervisor.stop(request.project(), request.text(ID))));
+                LogSourceDescriptors.STOP_SOURCE,
+                request -> toReply(supervisor.stop(request.project(), request.text(ID))));
         handlers.add(
-                LogSourceDescriptors.START_SOURCE, request -> toReply(supervisor.start(request.project(), request.text(ID))));
+                LogSourceDescriptors.START_SOURCE,
+                request -> toReply(supervisor.start(request.project(), request.text(ID))));
         handlers.add(
                 LogSourceDescriptors.DELETE_SOURCE,
                 request -> toReply(supervisor.delete(request.project(), request.text(ID), request.flag(HARD))));
@@ -90,12 +92,15 @@ public final class LogSourceCommands {
     }
 
     private ExtensionReply toReply(LogSourceDefinition source) {
-        return ExtensionReply.of(toJson(row(source, store.rooms(source.project()).sources())));
+        return ExtensionReply.of(
+                toJson(row(source, store.rooms(source.project()).sources())));
     }
 
     private Row row(LogSourceDefinition source, Map<String, LogSourceProgress> progress) {
         return new Row(
-                source, supervisor.status(source), progress.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
+                source,
+                supervisor.status(source),
+                progress.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
     }
 
     private static ObjectNode toJson(Row row) {

@@ -37,7 +37,8 @@ interface LogSourceSink {
         return new LogSourceSink() {
             @Override
             public Batch newBatch() {
-                return new IngesterBatch(new LogIngester(store, source.project(), source.id(), source.type()), positionPrefix);
+                return new IngesterBatch(
+                        new LogIngester(store, source.project(), source.id(), source.type()), positionPrefix);
             }
 
             @Override

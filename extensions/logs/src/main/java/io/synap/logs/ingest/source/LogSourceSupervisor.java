@@ -67,8 +67,8 @@ public final class LogSourceSupervisor {
      * {@code ProjectMetadataStore.exclusively}.
      */
     public synchronized void reconcile(String project) {
-        Set<String> unwanted = new HashSet<>(
-                runners.subMap(project + "/", project + "/" + Character.MAX_VALUE).keySet());
+        Set<String> unwanted = new HashSet<>(runners.subMap(project + "/", project + "/" + Character.MAX_VALUE)
+                .keySet());
         for (LogSourceDefinition definition : metadata.list(LogSourceDefinition.KIND, project)) {
             if (shouldRun(definition)) {
                 unwanted.remove(key(definition));
@@ -109,7 +109,8 @@ public final class LogSourceSupervisor {
         LogSourceDefinition deleted =
                 disable(source.with(true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
-            var _ = store.rooms(project).sendControlMessage(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
+            var _ = store.rooms(project)
+                    .sendControlMessage(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
             metadata.remove(LogSourceDefinition.KIND, project, id);
         }
         return deleted;
@@ -129,7 +130,9 @@ public final class LogSourceSupervisor {
             return source.enabled() ? LogSourceStatus.RUNNING : LogSourceStatus.STOPPED;
         }
         LogSourceRunner runner = runners.get(key(source));
-        return runner == null ? LogSourceStatus.stopped("sources run on the server that accepts writes") : runner.status();
+        return runner == null
+                ? LogSourceStatus.stopped("sources run on the server that accepts writes")
+                : runner.status();
     }
 
     /** The source is opened first, so that the caller learns why it cannot run. */
@@ -189,7 +192,8 @@ public final class LogSourceSupervisor {
     private void checkSourceLimit(LogSourceDefinition source) {
         int max = LogSourceType.named(source.type()).orElseThrow().startedMax;
         long others = metadata.list(LogSourceDefinition.KIND).stream()
-                .filter(definition -> definition.enabled() && definition.type().equals(source.type()) && !definition.equals(source))
+                .filter(definition ->
+                        definition.enabled() && definition.type().equals(source.type()) && !definition.equals(source))
                 .count();
         if (others >= max) {
             throw new SynapException(

@@ -99,8 +99,9 @@ final class LogUrlPoller implements LogSourceReader {
         Position previous = position == null ? loadPosition() : position;
         position = previous;
         // Fetch a short log in full: a server that discards lines after sending them must not be asked twice.
-        long chunkOffset =
-                previous.cursor().offset() < CHUNK_BYTES / 2 ? 0 : previous.cursor().chunkStart();
+        long chunkOffset = previous.cursor().offset() < CHUNK_BYTES / 2
+                ? 0
+                : previous.cursor().chunkStart();
         Map<String, String> headers = new HashMap<>(source.headers());
         headers.putAll(previous.conditions());
         LogSourceTransport.Response response = await(transport.get(url, addresses, headers, chunkOffset, CHUNK_BYTES));
@@ -140,7 +141,8 @@ final class LogUrlPoller implements LogSourceReader {
                 || Character.isISOControl(chunk.get((int) index));
     }
 
-    private void commit(LogSourceTransport.Response response, long chunkOffset, LogFileCursor start, Position previous) {
+    private void commit(
+            LogSourceTransport.Response response, long chunkOffset, LogFileCursor start, Position previous) {
         ByteBuffer chunk = response.body();
         long length = chunkOffset + chunk.limit();
         // A file's last line may be partly written, so hold it back until the next response has the same length.
@@ -153,7 +155,9 @@ final class LogUrlPoller implements LogSourceReader {
         int prepended = prependedEntries(entries, Objects.requireNonNullElse(previous.first(), List.of()));
         boolean skipsRest = prepended > 0 || (start.offset() > 0 && previous.skipsRest());
         long[] linesToAdd = {skipsRest ? prepended : Long.MAX_VALUE};
-        long[] overlap = {start.offset() == 0 && prepended == 0 ? countOverlappingLines(chunk, isFinal, previous.recent()) : 0};
+        long[] overlap = {
+            start.offset() == 0 && prepended == 0 ? countOverlappingLines(chunk, isFinal, previous.recent()) : 0
+        };
         Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : previous.recent());
         Position stored = previous;
         for (LogFileCursor cursor = start; ; ) {
@@ -218,7 +222,8 @@ final class LogUrlPoller implements LogSourceReader {
         Deque<Integer> window = new ArrayDeque<>();
         long[] seen = {0};
         long[] overlap = {0};
-        for (LogFileCursor cursor = LogFileCursor.START, previous = null; !recent.isEmpty() && !cursor.equals(previous); ) {
+        for (LogFileCursor cursor = LogFileCursor.START, previous = null;
+                !recent.isEmpty() && !cursor.equals(previous); ) {
             previous = cursor;
             cursor = cursor.read(chunk, 0, isFinal, (text, isTruncated) -> {
                 if (!text.isEmpty() && overlap[0] < recent.size()) {
@@ -275,12 +280,12 @@ final class LogUrlPoller implements LogSourceReader {
                     }
                 }
             }
-            throw new IOException("the server has not answered completely within " + RESPONSE_TIMEOUT_SECONDS + " seconds");
+            throw new IOException(
+                    "the server has not answered completely within " + RESPONSE_TIMEOUT_SECONDS + " seconds");
         } catch (ExecutionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
             // A TLS exception describes the certificate problem only in its cause.
-            throw new IOException(
-                    LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), e);
+            throw new IOException(LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return null;

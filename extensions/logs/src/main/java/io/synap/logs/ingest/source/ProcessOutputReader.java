@@ -53,7 +53,8 @@ final class ProcessOutputReader implements LogSourceReader {
     private List<Thread> readers = List.of();
 
     /** @param intervalMillis the delay between runs; 0 if the command is expected to run forever */
-    ProcessOutputReader(String command, long intervalMillis, LogSourceHeapBudget heapBudget, UncommittedLineBuffer lineBuffer) {
+    ProcessOutputReader(
+            String command, long intervalMillis, LogSourceHeapBudget heapBudget, UncommittedLineBuffer lineBuffer) {
         this.command = command;
         this.intervalMillis = intervalMillis;
         this.heapBudget = heapBudget;
@@ -84,9 +85,12 @@ final class ProcessOutputReader implements LogSourceReader {
                 .ifPresent(arguments::add);
         arguments.addAll(List.of("/bin/sh", "-c", WRAPPER_SCRIPT, "synap-source", command));
         ProcessBuilder builder = new ProcessBuilder(arguments);
-        builder.environment().keySet().removeIf(name -> !INHERITED_VARIABLES.matcher(name).matches());
+        builder.environment()
+                .keySet()
+                .removeIf(name -> !INHERITED_VARIABLES.matcher(name).matches());
         Process started = builder.start();
-        readers = List.of(startReader("stdout", started.getInputStream()), startReader("stderr", started.getErrorStream()));
+        readers = List.of(
+                startReader("stdout", started.getInputStream()), startReader("stderr", started.getErrorStream()));
         return started;
     }
 
@@ -96,11 +100,12 @@ final class ProcessOutputReader implements LogSourceReader {
         return Thread.ofPlatform()
                 .daemon()
                 .name("synap-source-" + stream)
-                .start(() -> MessageFramer.read(pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isTruncated) -> {
-                    lineBuffer.count(IngestProblem.CUT, isTruncated ? 1 : 0);
-                    lineBuffer.put(
-                            new RawLogLine(LogLineReader.text(bytes, 0, length, UTF_8), stream, 0, attributes, false));
-                }));
+                .start(() -> MessageFramer.read(
+                        pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isTruncated) -> {
+                            lineBuffer.count(IngestProblem.CUT, isTruncated ? 1 : 0);
+                            lineBuffer.put(new RawLogLine(
+                                    LogLineReader.text(bytes, 0, length, UTF_8), stream, 0, attributes, false));
+                        }));
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.synap.logs.ingest.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.protocol.text.Plural;
 import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
@@ -11,6 +10,7 @@ import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -137,8 +137,8 @@ final class SyslogGelfListener implements LogSourceReader {
         long refused = tcp == null ? 0 : tcp.droppedCount();
         return refused == 0 || !lineBuffer.status().equals(LogSourceStatus.RUNNING)
                 ? lineBuffer.status()
-                : LogSourceStatus.running(
-                        "it has refused " + Plural.of(refused, "connection") + ", because the limit of connections was reached");
+                : LogSourceStatus.running("it has refused " + Plural.of(refused, "connection")
+                        + ", because the limit of connections was reached");
     }
 
     @Override

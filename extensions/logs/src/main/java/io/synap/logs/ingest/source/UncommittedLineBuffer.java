@@ -1,11 +1,11 @@
 package io.synap.logs.ingest.source;
 
-import io.synap.protocol.text.Plural;
 import io.synap.client.error.SynapClientException;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.Plural;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -176,7 +176,10 @@ final class UncommittedLineBuffer {
         } catch (SynapException | SynapClientException e) {
             long lost = pendingLines();
             counters.problem(IngestProblem.DROPPED, lost);
-            LOG.warn("a source has stopped with {} that it could not store: {}", Plural.of(lost, "line"), e.getMessage());
+            LOG.warn(
+                    "a source has stopped with {} that it could not store: {}",
+                    Plural.of(lost, "line"),
+                    e.getMessage());
         } finally {
             heapBudget.openBuffers.decrementAndGet();
         }

@@ -7,7 +7,6 @@ import static io.synap.logs.descriptor.LogCommandFields.ID;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.protocol.text.Plural;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
@@ -23,6 +22,7 @@ import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.logs.store.UploadedFileIds;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.Plural;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -141,7 +141,8 @@ public final class FileUploadCommands {
     private static SynapException withStoredLineCounts(SynapException error, List<LogFileUpload> uploads) {
         String storedCounts = uploads.stream()
                 .filter(upload -> upload.lines() > 0)
-                .map(upload -> Plural.of(upload.lines(), "line is", "lines are") + " kept as " + upload.file().id())
+                .map(upload -> Plural.of(upload.lines(), "line is", "lines are") + " kept as "
+                        + upload.file().id())
                 .collect(Collectors.joining(", "));
         return storedCounts.isEmpty()
                 ? error
@@ -275,7 +276,9 @@ public final class FileUploadCommands {
         boolean deleted = request.flag(DELETED);
         return UploadedFileStatus.FIELDS.query(
                 request,
-                statuses(store.rooms(request.project()), () -> metadata.list(UploadedFileMetadata.KIND, request.project()))
+                statuses(
+                                store.rooms(request.project()),
+                                () -> metadata.list(UploadedFileMetadata.KIND, request.project()))
                         .stream()
                         .filter(status -> (status.file().deletedMillis() != 0) == deleted),
                 UploadedFileStatus::toJson);
@@ -315,13 +318,18 @@ public final class FileUploadCommands {
         String id = metadata.exclusively(() -> {
             UploadedFileMetadata file = findFile(request, hard);
             if (file.deletedMillis() == 0) {
-                metadata.put(UploadedFileMetadata.KIND, file.project(), file.id(), file.withDeletedMillis(store.nowMillis()));
+                metadata.put(
+                        UploadedFileMetadata.KIND,
+                        file.project(),
+                        file.id(),
+                        file.withDeletedMillis(store.nowMillis()));
             }
             return file.id();
         });
         Optional.ofNullable(activeUploads.get(id)).ifPresent(LogFileUpload::cancel);
         // The soft-deleted metadata entry hides the records until the worker has purged them.
-        boolean removed = hard && rooms.sendControlMessage(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
+        boolean removed =
+                hard && rooms.sendControlMessage(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
         if (removed) {
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }

@@ -99,7 +99,8 @@ final class MultipartReader extends InputStream {
         Matcher parameter = PARAMETER.matcher(header.find() ? header.group() : "");
         while (parameter.find()) {
             parameters.put(
-                    parameter.group(1).toLowerCase(Locale.ROOT), Objects.requireNonNullElse(parameter.group(2), parameter.group(3)));
+                    parameter.group(1).toLowerCase(Locale.ROOT),
+                    Objects.requireNonNullElse(parameter.group(2), parameter.group(3)));
         }
         return parameters;
     }

@@ -43,7 +43,8 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
             return new UploadedFileStatus(file, file.error().isEmpty() ? status : FAILED, warnings);
         }
         if (upload != null) {
-            return new UploadedFileStatus(file.withResult(upload.bytes(), upload.lines(), -1, "", 0), RECEIVING, warnings);
+            return new UploadedFileStatus(
+                    file.withResult(upload.bytes(), upload.lines(), -1, "", 0), RECEIVING, warnings);
         }
         return isPrimary
                 ? new UploadedFileStatus(
@@ -76,7 +77,8 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
                 .put("created_ms", file.createdMillis());
         json.set("formats", SnakeCaseJson.tree(progress.formats()));
         json.set("problems", SnakeCaseJson.tree(progress.problems()));
-        warnings.allWarnings(file).forEach(warning -> json.withArrayProperty("warnings").add(warning));
+        warnings.allWarnings(file)
+                .forEach(warning -> json.withArrayProperty("warnings").add(warning));
         if (!file.error().isEmpty()) {
             json.put("error", file.error());
         }

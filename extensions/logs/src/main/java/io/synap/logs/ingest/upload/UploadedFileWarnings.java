@@ -49,7 +49,8 @@ public final class UploadedFileWarnings {
      */
     public boolean hasLostRecords(UploadedFileMetadata file) {
         LogSourceProgress progress = progress(file);
-        String first = Objects.requireNonNullElse(progress.firstStreamId(), progress.firstMillis() + "-" + Long.MAX_VALUE);
+        String first =
+                Objects.requireNonNullElse(progress.firstStreamId(), progress.firstMillis() + "-" + Long.MAX_VALUE);
         return progress.lines() > 0 && (firstStreamId.isEmpty() || StreamIds.isBefore(first, firstStreamId));
     }
 

@@ -170,7 +170,9 @@ public final class LogPattern {
 
     /** The estimated heap size, excluding the message hashes. */
     long bytes() {
-        bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(tokenizedTemplate);
+        bytes = bytes > 0
+                ? bytes
+                : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(tokenizedTemplate);
         return bytes;
     }
 

@@ -136,8 +136,8 @@ public final class LogPatternRegistry {
     private PatternRegistryEntry trackAfterMerges(LogPattern pattern) {
         PatternRegistryEntry trackedPattern = trackedPatterns.get(pattern.hash());
         if (trackedPattern == null) {
-            trackedPattern =
-                    trackedPatterns.add(new PatternRegistryEntry(pattern.hash(), pattern.tokenizedTemplate(), pattern, ""));
+            trackedPattern = trackedPatterns.add(
+                    new PatternRegistryEntry(pattern.hash(), pattern.tokenizedTemplate(), pattern, ""));
         }
         if (!merged.isEmpty()) {
             var _ = trackedPatterns.openForUpdate(trackedPattern);
@@ -169,7 +169,8 @@ public final class LogPatternRegistry {
                 }
                 // A value that looks like a placeholder must not become a variable.
                 String text = value.endsWith(LogMessageTokens.PLACEHOLDER) ? value + " " : value;
-                String tokenizedTemplate = TokenizedTemplate.replace(trackedPattern.tokenizedTemplate(), 1L << position, text);
+                String tokenizedTemplate =
+                        TokenizedTemplate.replace(trackedPattern.tokenizedTemplate(), 1L << position, text);
                 child = trackedPatterns.add(
                         new PatternRegistryEntry(id, tokenizedTemplate, null, SmallHashSets.toId(trackedPattern.id)));
             }
@@ -204,7 +205,8 @@ public final class LogPatternRegistry {
         List<PatternRegistryEntry> byAge = new ArrayList<>(trackedPatterns.all());
         byAge.removeIf(PatternRegistryEntry::isEdited);
         byAge.sort(Comparator.comparingLong(candidate -> candidate.lastUse));
-        byAge.subList(0, byAge.size() - byAge.size() / 8).sort(Comparator.comparing(candidate -> candidate.count() > 1));
+        byAge.subList(0, byAge.size() - byAge.size() / 8)
+                .sort(Comparator.comparing(candidate -> candidate.count() > 1));
         List<LogPattern> victims = new ArrayList<>();
         long minerBytes = miner.retainedBytes();
         for (PatternRegistryEntry candidate : byAge) {

@@ -36,8 +36,7 @@ final class NestedHeader {
                 boolean isSeverity =
                         next > from + 4 && severity >= '0' && severity <= '7' && line.charAt(next - 2) == '-';
                 mnemonic = isSeverity ? next + 1 : end;
-            } else if (c != '_'
-                    && (CharacterKinds.kind(c) & (CharacterKinds.LETTER | CharacterKinds.DIGIT)) == 0) {
+            } else if (c != '_' && (CharacterKinds.kind(c) & (CharacterKinds.LETTER | CharacterKinds.DIGIT)) == 0) {
                 break;
             }
         }

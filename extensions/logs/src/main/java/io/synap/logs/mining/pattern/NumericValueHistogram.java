@@ -56,7 +56,8 @@ final class NumericValueHistogram {
      *
      * @param histogram null before the first number
      */
-    static @Nullable NumericValueHistogram add(@Nullable NumericValueHistogram histogram, String value, long occurrences) {
+    static @Nullable NumericValueHistogram add(
+            @Nullable NumericValueHistogram histogram, String value, long occurrences) {
         NumericVariableValue variableValue = parse(value);
         if (variableValue == null || (histogram != null && !histogram.unit.equals(variableValue.unit()))) {
             return histogram;

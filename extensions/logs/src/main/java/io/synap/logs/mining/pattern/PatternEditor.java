@@ -152,8 +152,7 @@ final class PatternEditor {
     private static void require(boolean condition, PatternRegistryEntry trackedPattern, String problem) {
         if (!condition) {
             throw new SynapException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "the pattern " + SmallHashSets.toId(trackedPattern.id) + " " + problem);
+                    ErrorCode.INVALID_ARGUMENT, "the pattern " + SmallHashSets.toId(trackedPattern.id) + " " + problem);
         }
     }
 }

@@ -136,7 +136,8 @@ final class PatternMergeCandidates {
         int[] tokens = pattern.tokens();
         long wordPositions = wordPositions(tokens);
         List<Neighbour> neighbours = findNeighbours(tokens, wordPositions);
-        long[] differences = neighbours.stream().mapToLong(Neighbour::difference).toArray();
+        long[] differences =
+                neighbours.stream().mapToLong(Neighbour::difference).toArray();
         Merge best = null;
         for (int candidate = 0; candidate < differences.length; candidate++) {
             long positions = differences[candidate];
@@ -176,8 +177,9 @@ final class PatternMergeCandidates {
         }
         if (neighbours.size() >= CARDINALITY_PATTERNS_MIN) {
             // Unrelated patterns of this layout can hide the states.
-            PatternTokenCardinality.States neighbourStates =
-                    cardinalityOf(neighbours.stream().map(Neighbour::pattern).toList()).states();
+            PatternTokenCardinality.States neighbourStates = cardinalityOf(
+                            neighbours.stream().map(Neighbour::pattern).toList())
+                    .states();
             neighbours.removeIf(neighbour -> neighbourStates.preventsMerge(neighbour.difference()));
         }
         return neighbours;
@@ -230,7 +232,8 @@ final class PatternMergeCandidates {
                 int bits = one[i] ^ other[i];
                 difference |= (long) ((bits | -bits) >>> 31) << i;
             }
-            if (states.preventsMerge(difference) || Long.bitCount(difference & ~route) > Long.bitCount(wordPositions & ~difference)) {
+            if (states.preventsMerge(difference)
+                    || Long.bitCount(difference & ~route) > Long.bitCount(wordPositions & ~difference)) {
                 return TOO_DIFFERENT;
             }
         }
@@ -239,7 +242,8 @@ final class PatternMergeCandidates {
 
     private static boolean areParameters(List<LogPattern> group, long segments) {
         for (long rest = segments; rest != 0; rest &= rest - 1) {
-            if (distinctTokenCount(group, Long.numberOfTrailingZeros(rest), DISTINCT_ROUTE_SEGMENTS_MIN) < DISTINCT_ROUTE_SEGMENTS_MIN) {
+            if (distinctTokenCount(group, Long.numberOfTrailingZeros(rest), DISTINCT_ROUTE_SEGMENTS_MIN)
+                    < DISTINCT_ROUTE_SEGMENTS_MIN) {
                 return false;
             }
         }
@@ -271,6 +275,10 @@ final class PatternMergeCandidates {
             }
         }
         return fewest
-                >= (constants == 1 ? DISTINCT_WORDS_IF_ONE_CONSTANT_MIN : unprovenPositions > 1 || isFirstUnproven ? DISTINCT_WORDS_IF_AMBIGUOUS_MIN : DISTINCT_WORDS_MIN);
+                >= (constants == 1
+                        ? DISTINCT_WORDS_IF_ONE_CONSTANT_MIN
+                        : unprovenPositions > 1 || isFirstUnproven
+                                ? DISTINCT_WORDS_IF_AMBIGUOUS_MIN
+                                : DISTINCT_WORDS_MIN);
     }
 }

@@ -180,7 +180,8 @@ public final class PatternMiner {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
         for (boolean isCompared = hasNoSimilar; !pattern.isPinned(); isCompared = false) {
-            PatternMergeCandidates.Merge merge = mergeCandidates(pattern.tokens()).findMerge(pattern);
+            PatternMergeCandidates.Merge merge =
+                    mergeCandidates(pattern.tokens()).findMerge(pattern);
             TemplateDiff diff = merge != null || isCompared ? null : similarIndex.find(pattern, false, hints);
             if (merge != null) {
                 pattern = merge(merge);
@@ -207,7 +208,8 @@ public final class PatternMiner {
     }
 
     private PatternMergeCandidates mergeCandidates(int[] tokens) {
-        return byLayout.computeIfAbsent(PatternMergeCandidates.layoutHash(tokens), layout -> new PatternMergeCandidates());
+        return byLayout.computeIfAbsent(
+                PatternMergeCandidates.layoutHash(tokens), layout -> new PatternMergeCandidates());
     }
 
     /** Adds a pattern to the lookup tables. Its first message always maps to it, so no other pattern can get its id. */

@@ -85,7 +85,9 @@ final class PatternRegistryEntry {
                 splitFrom,
                 isEdited() ? overrides : null);
         return new StoredPattern(
-                        head, pattern == null ? null : pattern.toStored(), open == null ? compressedStatistics : statistics.compress())
+                        head,
+                        pattern == null ? null : pattern.toStored(),
+                        open == null ? compressedStatistics : statistics.compress())
                 .write();
     }
 
@@ -164,7 +166,9 @@ final class PatternRegistryEntry {
         if (open != null) {
             return open.statistics;
         }
-        return compressedStatistics.length == 0 ? new PatternStatistics() : PatternStatistics.decompress(compressedStatistics);
+        return compressedStatistics.length == 0
+                ? new PatternStatistics()
+                : PatternStatistics.decompress(compressedStatistics);
     }
 
     /** Returns null while the statistics are compressed. */
@@ -198,8 +202,12 @@ final class PatternRegistryEntry {
                 + formerIds.length * Long.BYTES
                 + (pattern == null ? PatternStrings.bytes(tokenizedTemplate) + PatternStrings.bytes(splitFrom) : 0)
                 + (isEdited()
-                        ? 100 + PatternStrings.bytes(overrides.name()) + PatternStrings.bytes(overrides.mergedTemplate())
+                        ? 100
+                                + PatternStrings.bytes(overrides.name())
+                                + PatternStrings.bytes(overrides.mergedTemplate())
                         : 0)
-                + (open == null ? compressedStatistics.length : OPEN_BYTES + tokenizedTemplate.length() + open.statistics.bytes());
+                + (open == null
+                        ? compressedStatistics.length
+                        : OPEN_BYTES + tokenizedTemplate.length() + open.statistics.bytes());
     }
 }

@@ -194,7 +194,9 @@ final class PatternStatistics {
         List<PatternVariableStats.Summary> summaries = new ArrayList<>();
         long rest = positions;
         for (PatternVariableStats variable : variables) {
-            summaries.add(variable.summary(countBitsBelow(TokenizedTemplate.variables(tokenizedTemplate), Long.numberOfTrailingZeros(rest)) + 1));
+            summaries.add(variable.summary(
+                    countBitsBelow(TokenizedTemplate.variables(tokenizedTemplate), Long.numberOfTrailingZeros(rest))
+                            + 1));
             rest &= rest - 1;
         }
         return summaries;

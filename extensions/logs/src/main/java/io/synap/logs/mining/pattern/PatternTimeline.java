@@ -51,7 +51,9 @@ final class PatternTimeline {
 
     void add(long timeMillis, long receivedMillis) {
         long ahead = timeMillis - receivedMillis;
-        int lane = ahead < -NEAR_MILLIS || ahead > NEAR_MILLIS ? LANE_FAR : ahead > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
+        int lane = ahead < -NEAR_MILLIS || ahead > NEAR_MILLIS
+                ? LANE_FAR
+                : ahead > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
         int minute = Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
         SortedCountMap hours = tiers[lane * TIERS + 1];
         if (hours != null && hours.find(minute / WIDTH_MINUTES[1]) >= 0) {

@@ -33,7 +33,8 @@ final class PatternTokenCardinality {
     void add(int[] tokens) {
         for (int position = 0; position < tokens.length; position++) {
             int token = tokens[position];
-            variablePositions |= token == LogMessageTokens.VARIABLE || token == LogMessageTokens.ANY ? 1L << position : 0;
+            variablePositions |=
+                    token == LogMessageTokens.VARIABLE || token == LogMessageTokens.ANY ? 1L << position : 0;
             if (counts[position] < TOKENS_MAX) {
                 int first = position * TOKENS_MAX;
                 int end = first + counts[position];

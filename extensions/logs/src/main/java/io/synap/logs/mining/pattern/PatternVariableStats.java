@@ -140,7 +140,8 @@ final class PatternVariableStats {
                 .map(counter -> new Top(counter.value, counter.count))
                 .sorted(Comparator.comparingLong(Top::count).reversed().thenComparing(Top::value))
                 .toList();
-        NumericValueHistogram.Summary numeric = histogram != null && histogram.count() * 2 > count ? histogram.summary() : null;
+        NumericValueHistogram.Summary numeric =
+                histogram != null && histogram.count() * 2 > count ? histogram.summary() : null;
         return new Summary(index, count, distinct(), isExact(), top, numeric);
     }
 
@@ -163,7 +164,8 @@ final class PatternVariableStats {
         json.writeEndArray();
         if (!isExact()) {
             json.writeNumber(count);
-            json.writeArray(counters.stream().mapToLong(counter -> counter.weight).toArray(), 0, counters.size());
+            json.writeArray(
+                    counters.stream().mapToLong(counter -> counter.weight).toArray(), 0, counters.size());
             json.writeBinary(registers);
             if (histogram == null) {
                 json.writeNull();

@@ -82,7 +82,9 @@ final class SimilarPatternIndex {
                 return diff;
             }
             if (best == null && !candidate.isPinned() && (diff.isCertain() || diff.isLikely())) {
-                best = diff.isCertain() || SmallHashSets.indexOf(likelyHunkPositions, diff.hunkPositions()) >= 0 ? diff : null;
+                best = diff.isCertain() || SmallHashSets.indexOf(likelyHunkPositions, diff.hunkPositions()) >= 0
+                        ? diff
+                        : null;
                 likelyHunkPositions = SmallHashSets.with(likelyHunkPositions, diff.hunkPositions(), DIFFS_MAX);
             }
         }
@@ -118,7 +120,8 @@ final class SimilarPatternIndex {
                         || candidate == pattern) {
                     continue;
                 }
-                int distance = missing * Long.SIZE + Long.bitCount(roles.allWordsFilter() & ~patternRoles.allWordsFilter());
+                int distance =
+                        missing * Long.SIZE + Long.bitCount(roles.allWordsFilter() & ~patternRoles.allWordsFilter());
                 int insertIndex = nearest.size();
                 while (insertIndex > 0 && distances[insertIndex - 1] > distance) {
                     insertIndex--;

@@ -112,7 +112,8 @@ public final class StoredPatternReader {
     /** As {@link #summaries}, with ids and examples. */
     public Stream<PatternWithExample> allWithExamples() {
         Stream<PatternWithExample.Part> all = stored.get()
-                .map(pattern -> new PatternWithExample.Part(StoredPattern.readHead(pattern), () -> StoredPattern.read(pattern)));
+                .map(pattern -> new PatternWithExample.Part(
+                        StoredPattern.readHead(pattern), () -> StoredPattern.read(pattern)));
         return groupMergedParts(all, PatternWithExample.Part::head).map(PatternWithExample::of);
     }
 
@@ -252,7 +253,8 @@ public final class StoredPatternReader {
         return mergedId.isEmpty()
                 ? List.of(resolved)
                 : candidates.values().stream()
-                        .filter(pattern -> pattern.head().editsOrNone().mergedInto().equals(mergedId))
+                        .filter(pattern ->
+                                pattern.head().editsOrNone().mergedInto().equals(mergedId))
                         .toList();
     }
 }

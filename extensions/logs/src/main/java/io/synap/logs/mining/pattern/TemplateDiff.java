@@ -182,12 +182,15 @@ final class TemplateDiff {
             int cost = hunkCost(hunk.existing(), hunk.other());
             // Cheap hunks count only by their maximum, so any number of values can differ. Costs from COST_NAME up
             // accumulate.
-            totalCost = Math.max(totalCost, cost) + (Math.min(totalCost, cost) >= COST_NAME ? Math.min(totalCost, cost) : 0);
+            totalCost = Math.max(totalCost, cost)
+                    + (Math.min(totalCost, cost) >= COST_NAME ? Math.min(totalCost, cost) : 0);
         }
     }
 
     private int hunkCost(Side left, Side right) {
-        if (left.intersect(existing.roles().fixed()) != 0 || right.intersect(other.roles().fixed()) != 0 || areDifferentOutcomes(left, right)) {
+        if (left.intersect(existing.roles().fixed()) != 0
+                || right.intersect(other.roles().fixed()) != 0
+                || areDifferentOutcomes(left, right)) {
             return COST_PROHIBITIVE;
         }
         if (left.isInValue() && right.isInValue()) {
@@ -195,7 +198,11 @@ final class TemplateDiff {
         }
         int cost = Math.max(substitutionCost(left, right), substitutionCost(right, left));
         if (isQuery(left) && isQuery(right)) {
-            return Math.min(cost, isLearnedWildcard(left) || isLearnedWildcard(right) ? COST_WORD_FOR_VARIABLE : costRequiringThirdTemplate());
+            return Math.min(
+                    cost,
+                    isLearnedWildcard(left) || isLearnedWildcard(right)
+                            ? COST_WORD_FOR_VARIABLE
+                            : costRequiringThirdTemplate());
         }
         boolean addsKey = differInKeys(left, right) && !isLongRecord && !absorbsKeys(left) && !absorbsKeys(right);
         return addsKey ? Math.max(cost, costRequiringThirdTemplate()) : cost;
@@ -217,11 +224,14 @@ final class TemplateDiff {
 
     /** Whether the two sides report different outcomes, even in a value position. */
     private static boolean areDifferentOutcomes(Side left, Side right) {
-        boolean areWords = left.length() == 1 && right.length() == 1 && left.variableCount() + right.variableCount() == 0;
+        boolean areWords =
+                left.length() == 1 && right.length() == 1 && left.variableCount() + right.variableCount() == 0;
         return addsFailure(left, right)
                 || addsFailure(right, left)
                 || (areWords && left.startsWith(WordClass.FAILURE) != right.startsWith(WordClass.FAILURE))
-                || (left.startsWith(WordClass.OPPOSITE) && right.startsWith(WordClass.OPPOSITE) && !isFlagOfRecord(left));
+                || (left.startsWith(WordClass.OPPOSITE)
+                        && right.startsWith(WordClass.OPPOSITE)
+                        && !isFlagOfRecord(left));
     }
 
     /** Whether only this one of the messages reports a failure, as with a further "(failed)" or error=7. */
@@ -304,7 +314,8 @@ final class TemplateDiff {
     /** Whether the existing template already has variables at every difference, so it need not change. */
     boolean isCovered() {
         return hunks.stream()
-                .allMatch(hunk -> hunk.existing().isWildcard() || hunk.existing().from() == LogMessageTokens.COUNT_MAX);
+                .allMatch(
+                        hunk -> hunk.existing().isWildcard() || hunk.existing().from() == LogMessageTokens.COUNT_MAX);
     }
 
     /** Gives a pattern the common tokens, with a variable for each hunk. */

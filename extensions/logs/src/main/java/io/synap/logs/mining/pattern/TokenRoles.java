@@ -17,7 +17,14 @@ import static io.synap.logs.mining.pattern.LogMessageTokens.isWord;
  * @param allWordsFilter a Bloom filter of all words
  */
 record TokenRoles(
-        long words, long values, long names, long events, long fixed, int queryStart, long requiredWordsFilter, long allWordsFilter) {
+        long words,
+        long values,
+        long names,
+        long events,
+        long fixed,
+        int queryStart,
+        long requiredWordsFilter,
+        long allWordsFilter) {
     /** A message with at least this many key=value pairs is a record, whose keys can be optional. */
     private static final int RECORD_PAIRS_MIN = 3;
 
@@ -94,7 +101,8 @@ record TokenRoles(
                 values = ~fixed;
             }
             long required = words & (fixed | (~values & ~names & WildcardSpans.range(0, queryStart)));
-            return new TokenRoles(words, values, names, events, fixed, queryStart, bloomFilter(required), bloomFilter(words));
+            return new TokenRoles(
+                    words, values, names, events, fixed, queryStart, bloomFilter(required), bloomFilter(words));
         }
 
         private void classify(int index, boolean isInBrackets) {
@@ -135,11 +143,15 @@ record TokenRoles(
         }
 
         private boolean isValue(int index) {
-            boolean followsValue = isVariable(tokenAt(index - 1)) ? tokenAt(index - 2) == '=' : (values << 1 >>> index & 1) != 0;
+            boolean followsValue =
+                    isVariable(tokenAt(index - 1)) ? tokenAt(index - 2) == '=' : (values << 1 >>> index & 1) != 0;
             return !isKey(index)
                     && (tokenAt(index - 1) == '='
                             || (followsValue && pairCount >= RECORD_PAIRS_MIN && (isKey(index + 1) || isKey(index + 2)))
-                            || (tokenAt(index - 1) == ':' && colonCount > 1 && endsField(index + 1) && followsComma(index))
+                            || (tokenAt(index - 1) == ':'
+                                    && colonCount > 1
+                                    && endsField(index + 1)
+                                    && followsComma(index))
                             || (joinedColonCount > 1 && followsJoinedKey(index))
                             || WordClass.LITERAL.contains(tokens[index]));
         }
@@ -195,7 +207,8 @@ record TokenRoles(
         }
 
         private boolean isSeparator(int index) {
-            return (tokenAt(index) == ',' || tokenAt(index) == ';' || (tokenAt(index) == '|' && pairCount == 0)) && isJoined(index + 1);
+            return (tokenAt(index) == ',' || tokenAt(index) == ';' || (tokenAt(index) == '|' && pairCount == 0))
+                    && isJoined(index + 1);
         }
 
         /** Whether the token has no leading space. */

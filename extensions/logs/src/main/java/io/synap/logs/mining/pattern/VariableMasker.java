@@ -1,8 +1,8 @@
 package io.synap.logs.mining.pattern;
 
 import static io.synap.logs.mining.pattern.CharacterKinds.DIGIT;
-import static io.synap.logs.mining.pattern.CharacterKinds.NAME_SEPARATOR;
 import static io.synap.logs.mining.pattern.CharacterKinds.LETTER;
+import static io.synap.logs.mining.pattern.CharacterKinds.NAME_SEPARATOR;
 import static io.synap.logs.mining.pattern.CharacterKinds.NOT_HEX;
 import static io.synap.logs.mining.pattern.CharacterKinds.kind;
 
@@ -151,7 +151,8 @@ final class VariableMasker {
     /** Whether the quotes contain the message itself, not a value. */
     private boolean isQuotedMessage(int open) {
         boolean followsHeader = open == start && hasStructure;
-        return (followsHeader || line.startsWith("msg=", open - "msg=".length())) && Character.isLetter(charAt(open + 1));
+        return (followsHeader || line.startsWith("msg=", open - "msg=".length()))
+                && Character.isLetter(charAt(open + 1));
     }
 
     private int emitVariable(int from, int to) {
@@ -219,7 +220,9 @@ final class VariableMasker {
             next = charAt(itemEnd) != ',' ? itemEnd : charAt(itemEnd + 1) == ' ' ? itemEnd + 2 : itemEnd + 1;
         }
         boolean isCall = isAlphanumeric(open - 1) || ")]}".indexOf(charAt(open - 1)) >= 0;
-        return charAt(next) == closing && (items > 1 || (items == 0 && !isCall)) ? emitEnclosedVariable(open, next) : emitMark(open);
+        return charAt(next) == closing && (items > 1 || (items == 0 && !isCall))
+                ? emitEnclosedVariable(open, next)
+                : emitMark(open);
     }
 
     /** The value after an equals sign is one variable if it is more than a word. */
@@ -311,7 +314,9 @@ final class VariableMasker {
             tokens.addMark(from, Math.min(to, from + 3));
             return to;
         }
-        return (kinds & NAME_SEPARATOR) != 0 || to - from > WORD_CHARS_MAX ? readDottedName(from, to) : readWord(from, to);
+        return (kinds & NAME_SEPARATOR) != 0 || to - from > WORD_CHARS_MAX
+                ? readDottedName(from, to)
+                : readWord(from, to);
     }
 
     /** Whether a URL or a path starts here. */
@@ -324,7 +329,8 @@ final class VariableMasker {
             return charAt(from + 1) == '/' || (charAt(from + 1) == '.' && charAt(from + 2) == '/');
         }
         return charAt(runEnd) == ':'
-                && ((charAt(runEnd + 1) == '/' && charAt(runEnd + 2) == '/') || (runEnd == from + 1 && charAt(runEnd + 1) == '\\'));
+                && ((charAt(runEnd + 1) == '/' && charAt(runEnd + 2) == '/')
+                        || (runEnd == from + 1 && charAt(runEnd + 1) == '\\'));
     }
 
     private int urlOrPathEnd(int from) {

@@ -39,7 +39,8 @@ final class Version0Patterns {
         }
         if (pattern.wildcards() != 0) {
             byTokens.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
-            byLayout.computeIfAbsent(PatternMergeCandidates.layoutHash(pattern.tokens()), _ -> new PatternMergeCandidates())
+            byLayout.computeIfAbsent(
+                            PatternMergeCandidates.layoutHash(pattern.tokens()), _ -> new PatternMergeCandidates())
                     .addWildcards(pattern.wildcards());
         }
     }
@@ -58,8 +59,9 @@ final class Version0Patterns {
      */
     @Nullable
     LogPattern findIfLikely(String message) {
-        LogPattern pattern =
-                lastMessageMatched ? byTokens.get(masker.maskAsVersion0(message, 0).hash()) : null;
+        LogPattern pattern = lastMessageMatched
+                ? byTokens.get(masker.maskAsVersion0(message, 0).hash())
+                : null;
         lastMessageMatched = pattern != null;
         return pattern;
     }

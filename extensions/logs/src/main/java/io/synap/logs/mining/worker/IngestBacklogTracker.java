@@ -81,8 +81,9 @@ final class IngestBacklogTracker implements AutoCloseable {
         try {
             subscribe();
             if (consumes) {
-                workers =
-                        client.presence().list(WORKERS_ROOM).stream().map(Member::id).toList();
+                workers = client.presence().list(WORKERS_ROOM).stream()
+                        .map(Member::id)
+                        .toList();
             }
             // A subscription starts in the background, so the second scan finds what it has missed.
             if (++checkCount <= 2 || checkCount % CHECKS_PER_SCAN == 0 || mustScan || failing) {
@@ -97,16 +98,16 @@ final class IngestBacklogTracker implements AutoCloseable {
             boolean hasMoved = e instanceof SynapClientException clientError
                     && (clientError.is(ErrorCode.SHARD_MOVING) || clientError.is(ErrorCode.MOVED));
             if (!failing && !hasMoved && !timer.isShutdown()) {
-                LOG.warn(
-                        "the input of log projects cannot be read; retrying every second: {}", e.getMessage());
+                LOG.warn("the input of log projects cannot be read; retrying every second: {}", e.getMessage());
             }
             failing = true;
         }
     }
 
     private synchronized void subscribe() {
-        inputSubscription =
-                ensureOpen(inputSubscription, () -> Live.forEach(client.pubsub().subscribe(LogProjectRooms.CHANNEL), this::onMessage));
+        inputSubscription = ensureOpen(
+                inputSubscription,
+                () -> Live.forEach(client.pubsub().subscribe(LogProjectRooms.CHANNEL), this::onMessage));
         presence = consumes ? ensureOpen(presence, () -> client.presence().join(WORKERS_ROOM, workerId)) : null;
     }
 

@@ -69,7 +69,8 @@ final class LineBatchMiner {
             entries = source.parse(lines, batch.formats(), batch.zone(), receivedMillis);
         } catch (RuntimeException | StackOverflowError e) {
             if (lines.size() == 1) {
-                ParsedLogEntry unparsed = ParsedLogEntry.unparsed(lines.getFirst().text());
+                ParsedLogEntry unparsed =
+                        ParsedLogEntry.unparsed(lines.getFirst().text());
                 addWithoutPattern(source.withTime(unparsed), LokiStreamLabels.of(lines.getFirst(), unparsed), e);
             } else {
                 mine(lines.subList(0, lines.size() / 2));
@@ -109,7 +110,8 @@ final class LineBatchMiner {
         }
         long aheadMillis = entry.timeNanos() / 1_000_000 - receivedMillis;
         if (parsed.timeNanos() != 0
-                && (aheadMillis > LogRecord.AHEAD_MILLIS_MAX || (-aheadMillis > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
+                && (aheadMillis > LogRecord.AHEAD_MILLIS_MAX
+                        || (-aheadMillis > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
             count(IngestProblem.WRONG_TIME, entry.lines());
         }
     }

@@ -195,7 +195,8 @@ public final class LogMiningWorker implements AutoCloseable {
     }
 
     private synchronized long loadedBytes() {
-        return idleBytes + runningBytes.values().stream().mapToLong(size -> size).sum();
+        return idleBytes
+                + runningBytes.values().stream().mapToLong(size -> size).sum();
     }
 
     /**
@@ -240,7 +241,8 @@ public final class LogMiningWorker implements AutoCloseable {
         if (failure instanceof SynapClientException clientError && clientError.is(ErrorCode.ROOM_NOT_FOUND)) {
             // The project was deleted.
             failing.remove(project);
-        } else if (failure instanceof SynapClientException clientError && clientError.is(ErrorCode.EVENT_ID_TOO_SMALL)) {
+        } else if (failure instanceof SynapClientException clientError
+                && clientError.is(ErrorCode.EVENT_ID_TOO_SMALL)) {
             LOG.debug("another worker has committed the project {}", project);
         } else if (!executor.isShutdown()) {
             counters.workerErrors.increment();

@@ -42,7 +42,8 @@ final class LogSourceParseState {
         id = progress.source();
         isUpload = UploadedFileIds.matches(id);
         times = new EntryTimeInheritance(progress.entryNanos());
-        totals = new IngestCounts(progress.lines(), progress.entries(), progress.bytes(), progress.problems(), progress.formats());
+        totals = new IngestCounts(
+                progress.lines(), progress.entries(), progress.bytes(), progress.problems(), progress.formats());
         parsers.putAll(progress.parsers());
         firstMillis = progress.firstMillis();
         lastMillis = progress.lastMillis();

@@ -112,7 +112,8 @@ final class ProjectLogConsumer {
      * @param bytesMax the heap limit for patterns; stream parsers may use another seventh of it
      * @param grantHeap called during loading with the patterns' heap usage; returns how much they may keep
      */
-    ProjectLogConsumer(LogProjectRooms rooms, long bytesMax, LongUnaryOperator grantHeap, LogAnalysisCounters counters) {
+    ProjectLogConsumer(
+            LogProjectRooms rooms, long bytesMax, LongUnaryOperator grantHeap, LogAnalysisCounters counters) {
         this.rooms = rooms;
         this.counters = counters;
         epoch = rooms.backlog().epoch();
@@ -284,7 +285,11 @@ final class ProjectLogConsumer {
     }
 
     private void publish(
-            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String newPatternIndexes) {
+            RawLineBatch batch,
+            String streamId,
+            long receivedMillis,
+            List<LogRecord> records,
+            String newPatternIndexes) {
         try {
             append(batch, streamId, receivedMillis, records, newPatternIndexes);
         } catch (SynapClientException e) {
@@ -305,7 +310,11 @@ final class ProjectLogConsumer {
     }
 
     private void append(
-            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String newPatternIndexes) {
+            RawLineBatch batch,
+            String streamId,
+            long receivedMillis,
+            List<LogRecord> records,
+            String newPatternIndexes) {
         NewEvent<byte[]> event = NewEvent.of(
                         writesColumns ? LogRecord.encodeColumns(records) : LogRecord.encode(records))
                 .type(LogRecord.TYPE)
@@ -318,7 +327,9 @@ final class ProjectLogConsumer {
         // EVENT_ID_TOO_SMALL means that an earlier consumer already appended these records.
         StorageCalls.runIgnoring(
                 ErrorCode.EVENT_ID_TOO_SMALL,
-                () -> rooms.records().publish(newPatternIndexes.isEmpty() ? timed : timed.field(LogRecord.FIRST, newPatternIndexes)));
+                () -> rooms.records()
+                        .publish(
+                                newPatternIndexes.isEmpty() ? timed : timed.field(LogRecord.FIRST, newPatternIndexes)));
     }
 
     private void apply(MiningControlMessage control, RoomEvent<byte[]> event) {
@@ -366,7 +377,9 @@ final class ProjectLogConsumer {
 
     private void purge(String source, String beforeId) {
         LogSourceParseState parseState = sources.get(source);
-        From start = parseState == null ? From.first() : From.streamId(parseState.progress().firstMillis() + "-0");
+        From start = parseState == null
+                ? From.first()
+                : From.streamId(parseState.progress().firstMillis() + "-0");
         rooms.records()
                 .events(start)
                 .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))

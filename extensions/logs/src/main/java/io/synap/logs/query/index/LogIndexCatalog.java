@@ -75,7 +75,8 @@ final class LogIndexCatalog implements Closeable {
                     LogIndexPartition.named(folder, name).ifPresent(storedPartitions::add);
                 } else {
                     // Top-level files belong to the unpartitioned index format.
-                    rebuildReason = name.startsWith("segments") ? "another version has written the index" : rebuildReason;
+                    rebuildReason =
+                            name.startsWith("segments") ? "another version has written the index" : rebuildReason;
                     Files.delete(file);
                 }
             }

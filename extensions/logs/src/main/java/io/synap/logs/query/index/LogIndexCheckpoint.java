@@ -51,7 +51,8 @@ record LogIndexCheckpoint(BatchRange range, long events, List<Mark> marks) {
                 retainedMarks.remove(i);
             }
         }
-        return new LogIndexCheckpoint(times.withOffsets(first(), event.offset() + 1), events + 1, List.copyOf(retainedMarks));
+        return new LogIndexCheckpoint(
+                times.withOffsets(first(), event.offset() + 1), events + 1, List.copyOf(retainedMarks));
     }
 
     /** Rolls back to the previous mark. */

@@ -248,7 +248,8 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     /** Fetches the documents' records and passes the matching ones to the consumer. */
-    private void readEach(SliceSearcher.SegmentCandidates part, FixedBitSet documents, Consumer<Found> matchConsumer) throws IOException {
+    private void readEach(SliceSearcher.SegmentCandidates part, FixedBitSet documents, Consumer<Found> matchConsumer)
+            throws IOException {
         NumericDocValues positions = part.segment.numbers(LuceneDocumentBuilder.POSITION);
         for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
             List<Long> next = new ArrayList<>();

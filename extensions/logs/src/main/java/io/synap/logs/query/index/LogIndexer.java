@@ -130,7 +130,8 @@ final class LogIndexer implements AutoCloseable {
         if (refreshCoordinator.status().state() == State.STARTING) {
             report(hasDiskSpace);
         }
-        if (refreshCoordinator.needsRefresh(requestedProjects.isEmpty() && !endsRebuild ? PUBLISH_INTERVAL : Duration.ZERO)) {
+        if (refreshCoordinator.needsRefresh(
+                requestedProjects.isEmpty() && !endsRebuild ? PUBLISH_INTERVAL : Duration.ZERO)) {
             publish(openCatalog);
         }
         if (!isCommitted && (hasElapsed(committedNanos, COMMIT_INTERVAL) || (isRecovering && laggingRooms.isEmpty()))) {
@@ -179,7 +180,8 @@ final class LogIndexer implements AutoCloseable {
                     enqueueIfLagging(project, room);
                 });
         long end = System.nanoTime();
-        sweepNanos = end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_INTERVAL.toNanos(), COMMIT_INTERVAL.toNanos());
+        sweepNanos =
+                end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_INTERVAL.toNanos(), COMMIT_INTERVAL.toNanos());
         projectIndexers.keySet().retainAll(projects);
         laggingRooms.keySet().retainAll(projects);
         laggingSinceNanos.keySet().retainAll(isRecovering ? projects : laggingRooms.keySet());
@@ -212,22 +214,26 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void enqueueIfLagging(String project, RoomInfo room) {
-        if (!projectIndexers.containsKey(project) || projectIndexers.get(project).hasWork(room)) {
+        if (!projectIndexers.containsKey(project)
+                || projectIndexers.get(project).hasWork(room)) {
             laggingRooms.put(project, room);
             laggingSinceNanos.putIfAbsent(project, System.nanoTime());
         }
     }
 
-    private void step(LogIndexCatalog openCatalog, String project, boolean hasDiskSpace, boolean isRequested) throws IOException {
+    private void step(LogIndexCatalog openCatalog, String project, boolean hasDiskSpace, boolean isRequested)
+            throws IOException {
         RoomInfo polledRoom = laggingRooms.remove(project);
         if (polledRoom == null) {
             return;
         }
-        ProjectLogIndexer logIndexer =
-                projectIndexers.containsKey(project) ? projectIndexers.get(project) : new ProjectLogIndexer(store, project, openCatalog);
+        ProjectLogIndexer logIndexer = projectIndexers.containsKey(project)
+                ? projectIndexers.get(project)
+                : new ProjectLogIndexer(store, project, openCatalog);
         markDirty();
         try {
-            RoomInfo room = logIndexer.step(hasDiskSpace, isRequested || logIndexer.priority(polledRoom) != ProjectLogIndexer.URGENT);
+            RoomInfo room = logIndexer.step(
+                    hasDiskSpace, isRequested || logIndexer.priority(polledRoom) != ProjectLogIndexer.URGENT);
             projectIndexers.put(project, logIndexer);
             if (hasDiskSpace && logIndexer.hasWork(room)) {
                 laggingRooms.put(project, room);
@@ -382,8 +388,7 @@ final class LogIndexer implements AutoCloseable {
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn(
-                    "the search index was not stored; the next start continues from its last commit: {}",
-                    e.toString());
+                    "the search index was not stored; the next start continues from its last commit: {}", e.toString());
         }
     }
 

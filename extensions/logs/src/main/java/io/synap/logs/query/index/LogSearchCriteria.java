@@ -58,7 +58,8 @@ public final class LogSearchCriteria {
             String project, long fromMillis, long toMillis, Map<String, Set<String>> values) {
         List<SearchPredicate> alternatives = new ArrayList<>();
         values.forEach((field, acceptedValues) -> alternatives.add(SearchPredicate.Value.in(field, acceptedValues)));
-        return new LogSearchCriteria(project, nanos(fromMillis, 0), nanos(toMillis, 0), SearchPredicate.any(alternatives));
+        return new LogSearchCriteria(
+                project, nanos(fromMillis, 0), nanos(toMillis, 0), SearchPredicate.any(alternatives));
     }
 
     /**
@@ -142,6 +143,7 @@ public final class LogSearchCriteria {
     }
 
     static long nanos(long millis, int later) {
-        return (Math.clamp(millis, Long.MIN_VALUE / NANOS_PER_MILLI, Long.MAX_VALUE / NANOS_PER_MILLI - 1) + later) * NANOS_PER_MILLI;
+        return (Math.clamp(millis, Long.MIN_VALUE / NANOS_PER_MILLI, Long.MAX_VALUE / NANOS_PER_MILLI - 1) + later)
+                * NANOS_PER_MILLI;
     }
 }

@@ -75,17 +75,22 @@ public final class LogSearchIndex implements AutoCloseable {
         RoomInfo room = rooms.records().info();
         IndexRefreshCoordinator coordinator = refreshCoordinator();
         LogIndexView view = coordinator.view(
-                project, each -> each.of(project, room).isCaughtUpWith(room), each -> isFarBehind(each, project, room), waitMax);
+                project,
+                each -> each.of(project, room).isCaughtUpWith(room),
+                each -> isFarBehind(each, project, room),
+                waitMax);
         ProjectCoverage coverage = view.of(project, room);
         LogIndexStatus status = coordinator.status();
         boolean isReady = status.state() == LogIndexStatus.State.READY;
-        boolean isIncomplete = (coverage.tailEventCount(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
-                || coverage.hasGapAt(room, criteria.fromNanos, criteria.toNanos)
-                || (coverage.hasRemoved(room) && !waitMax.isZero());
+        boolean isIncomplete =
+                (coverage.tailEventCount(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
+                        || coverage.hasGapAt(room, criteria.fromNanos, criteria.toNanos)
+                        || (coverage.hasRemoved(room) && !waitMax.isZero());
         if (isReady && coverage.unindexedEventCount(room) > coverage.tailEventCount(room)) {
             status = status.with(LogIndexStatus.State.REBUILDING, "earlier days are being indexed");
         }
-        LogIndexLag lag = new LogIndexLag(status, coverage.unindexedEventCount(room), millisBehind(rooms, coverage, room));
+        LogIndexLag lag =
+                new LogIndexLag(status, coverage.unindexedEventCount(room), millisBehind(rooms, coverage, room));
         long first = ProjectCoverage.RoomState.of(room).first();
         return new LogIndexSearch(
                 new SliceSearcher.Filter(criteria, first, hiddenSources, System.nanoTime() + timeout.toNanos()),
@@ -99,7 +104,8 @@ public final class LogSearchIndex implements AutoCloseable {
      */
     private static boolean isFarBehind(LogIndexView view, String project, RoomInfo room) {
         ProjectCoverage coverage = view.of(project, room);
-        long events = coverage.tailEventCount(room) > 0 ? coverage.tailEventCount(room) : coverage.unindexedEventCount(room);
+        long events =
+                coverage.tailEventCount(room) > 0 ? coverage.tailEventCount(room) : coverage.unindexedEventCount(room);
         return view.projects().containsKey(project)
                 && events * (room.bytes() / Math.max(1, room.length())) > AWAITED_BYTES_MAX;
     }

@@ -66,7 +66,8 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
         return openEnd && index == words.size() - 1;
     }
 
-    private FixedBitSet withPartialWord(LuceneSegmentSearcher segment, int index, FixedBitSet within) throws IOException {
+    private FixedBitSet withPartialWord(LuceneSegmentSearcher segment, int index, FixedBitSet within)
+            throws IOException {
         FixedBitSet matches = segment.emptyBitSet();
         if (within.scanIsEmpty()) {
             return matches;

@@ -144,8 +144,7 @@ final class ProjectLogIndexer {
             if (!e.is(ErrorCode.HISTORY_UNREADABLE) && !e.is(ErrorCode.HISTORY_UNAVAILABLE)) {
                 throw e;
             }
-            LOG.warn(
-                    "the search index cannot read earlier records of the project {}: {}", project, e.getMessage());
+            LOG.warn("the search index cannot read earlier records of the project {}: {}", project, e.getMessage());
             retryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
         }
     }

@@ -37,14 +37,14 @@ final class SearchFilterCompiler {
             return new SearchPredicate.Unindexed(filter);
         }
         if (field.equals("level") || !Set.of("eq", "ne", "in").contains(operator)) {
-            return new SearchPredicate.Value(
-                    field, LogRecordQuery.FIELDS.valueFilter(field, operator, argument), null);
+            return new SearchPredicate.Value(field, LogRecordQuery.FIELDS.valueFilter(field, operator, argument), null);
         }
         List<String> values = argument.isArray()
                 ? argument.valueStream().map(JsonNode::asText).toList()
                 : operator.equals("in") ? List.of(argument.asText().split(",", -1)) : List.of(argument.asText());
-        SearchPredicate inValues =
-                field.equals(PATTERN) ? compilePatternFilter(values) : SearchPredicate.Value.in(field, Set.copyOf(values));
+        SearchPredicate inValues = field.equals(PATTERN)
+                ? compilePatternFilter(values)
+                : SearchPredicate.Value.in(field, Set.copyOf(values));
         return operator.equals("ne") ? new SearchPredicate.Not(inValues) : inValues;
     }
 

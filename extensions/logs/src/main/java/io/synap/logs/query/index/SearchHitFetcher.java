@@ -80,7 +80,9 @@ final class SearchHitFetcher {
     private void decode(long offset, BitSet indexes) {
         try {
             LogRecordQuery.recordsOf(rooms.project(), rooms.records().get(offset), indexes, (record, bytes) -> {
-                prefetched.put(offset * LuceneDocumentBuilder.POSITIONS_PER_EVENT + record.index(), new PrefetchedRecord(record, bytes));
+                prefetched.put(
+                        offset * LuceneDocumentBuilder.POSITIONS_PER_EVENT + record.index(),
+                        new PrefetchedRecord(record, bytes));
                 prefetchedBytes += bytes;
                 decodedBytes += bytes;
                 decodedRecords++;

@@ -114,7 +114,8 @@ final class SearchQueryParser {
     }
 
     private SearchPredicate phrasePredicate(Term term, int start) {
-        Optional<PhrasePredicate> words = PhrasePredicate.of(term.text(), term.hasLeadingWildcard(), term.hasTrailingWildcard());
+        Optional<PhrasePredicate> words =
+                PhrasePredicate.of(term.text(), term.hasLeadingWildcard(), term.hasTrailingWildcard());
         if (term.text().isEmpty()) {
             throw error(start, "a word or a phrase is missing");
         }

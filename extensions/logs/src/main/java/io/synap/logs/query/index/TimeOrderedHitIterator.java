@@ -155,8 +155,8 @@ final class TimeOrderedHitIterator {
         for (int document = LuceneSegmentSearcher.next(possible, block.start);
                 document < block.end;
                 document = LuceneSegmentSearcher.next(possible, document + 1)) {
-            SearchHit hit =
-                    new SearchHit(LuceneSegmentSearcher.number(times, document), LuceneSegmentSearcher.number(positions, document));
+            SearchHit hit = new SearchHit(
+                    LuceneSegmentSearcher.number(times, document), LuceneSegmentSearcher.number(positions, document));
             if (isAfterCursor(hit)) {
                 candidates.add(new Candidate(hit, document));
             }

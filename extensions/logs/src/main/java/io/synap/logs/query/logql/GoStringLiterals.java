@@ -74,7 +74,9 @@ final class GoStringLiterals {
         int radix = isOctal ? 8 : 16;
         boolean isValid = digits > 0
                 && start + digits <= text.length()
-                && text.substring(start, start + digits).chars().allMatch(character -> Character.digit(character, radix) >= 0);
+                && text.substring(start, start + digits)
+                        .chars()
+                        .allMatch(character -> Character.digit(character, radix) >= 0);
         long code = isValid ? Long.parseLong(text, start, start + digits, radix) : Long.MAX_VALUE;
         if (code > (digits < 4 ? 255 : Character.MAX_CODE_POINT)) {
             throw new IllegalArgumentException(

@@ -178,7 +178,8 @@ final class GoTemplateFunctions {
     }
 
     private static void define(String names, int argumentsMin, int argumentsMax, Function<Arguments, Object> body) {
-        Stream.of(names.split(" ")).forEach(name -> DEFINITIONS.put(name, new Definition(argumentsMin, argumentsMax, body)));
+        Stream.of(names.split(" "))
+                .forEach(name -> DEFINITIONS.put(name, new Definition(argumentsMin, argumentsMax, body)));
     }
 
     private static void define(String names, int arguments, Function<Arguments, Object> body) {
@@ -190,7 +191,10 @@ final class GoTemplateFunctions {
         define("upper ToUpper", 1, args -> args.text(0).toUpperCase(Locale.ROOT));
         define("title", 1, args -> GoTemplateStringFunctions.title(args.text(0)));
         define("replace", 3, args -> GoTemplateStringFunctions.replace(args.text(2), args.text(0), args.text(1), -1));
-        define("Replace", 4, args -> GoTemplateStringFunctions.replace(args.text(0), args.text(1), args.text(2), args.integer(3)));
+        define(
+                "Replace",
+                4,
+                args -> GoTemplateStringFunctions.replace(args.text(0), args.text(1), args.text(2), args.integer(3)));
         define("repeat", 2, args -> GoTemplateStringFunctions.repeat(args.text(1), args.integer(0)));
         define("indent", 2, args -> GoTemplateStringFunctions.indent(args.text(1), args.integer(0)));
         define("nindent", 2, args -> "\n" + GoTemplateStringFunctions.indent(args.text(1), args.integer(0)));
@@ -222,7 +226,10 @@ final class GoTemplateFunctions {
             }
             throw new IllegalArgumentException("index takes the labels, as in index . \"name\"");
         });
-        define("b64enc", 1, args -> Base64.getEncoder().encodeToString(args.text(0).getBytes(StandardCharsets.UTF_8)));
+        define(
+                "b64enc",
+                1,
+                args -> Base64.getEncoder().encodeToString(args.text(0).getBytes(StandardCharsets.UTF_8)));
         define("b64dec", 1, args -> new String(Base64.getDecoder().decode(args.text(0)), StandardCharsets.UTF_8));
         define(
                 "urlencode urlquery",
@@ -252,21 +259,28 @@ final class GoTemplateFunctions {
         define(
                 "substr",
                 3,
-                args -> GoTemplateStringFunctions.substring(args.text(2), args.integer(0), args.integer(1) < 0 ? ANY : args.integer(1)));
+                args -> GoTemplateStringFunctions.substring(
+                        args.text(2), args.integer(0), args.integer(1) < 0 ? ANY : args.integer(1)));
         define(
                 "alignLeft",
                 2,
                 args -> args.integer(0) < 0
                         ? args.text(1)
                         : GoTemplateStringFunctions.padded(
-                                GoTemplateStringFunctions.substring(args.text(1), 0, args.integer(0)), args.integer(0), true, " "));
+                                GoTemplateStringFunctions.substring(args.text(1), 0, args.integer(0)),
+                                args.integer(0),
+                                true,
+                                " "));
         define(
                 "alignRight",
                 2,
                 args -> args.integer(0) < 0
                         ? args.text(1)
                         : GoTemplateStringFunctions.padded(
-                                GoTemplateStringFunctions.last(args.text(1), args.integer(0)), args.integer(0), false, " "));
+                                GoTemplateStringFunctions.last(args.text(1), args.integer(0)),
+                                args.integer(0),
+                                false,
+                                " "));
     }
 
     private static void defineLogicFunctions() {
@@ -312,7 +326,8 @@ final class GoTemplateFunctions {
     }
 
     /** Defines an integer function and its "f" variant, which uses decimal arithmetic so that 0.1 + 0.2 is 0.3. */
-    private static void defineArithmetic(String name, LongBinaryOperator integerOperator, BinaryOperator<BigDecimal> decimalOperator) {
+    private static void defineArithmetic(
+            String name, LongBinaryOperator integerOperator, BinaryOperator<BigDecimal> decimalOperator) {
         define(
                 name,
                 1,
@@ -327,7 +342,8 @@ final class GoTemplateFunctions {
                 ANY,
                 args -> IntStream.range(0, args.values().size())
                         .mapToDouble(args::number)
-                        .reduce((left, right) -> decimalOperator.apply(BigDecimal.valueOf(left), BigDecimal.valueOf(right))
+                        .reduce((left, right) -> decimalOperator
+                                .apply(BigDecimal.valueOf(left), BigDecimal.valueOf(right))
                                 .doubleValue())
                         .orElseThrow());
     }
@@ -340,8 +356,8 @@ final class GoTemplateFunctions {
         define(
                 "unixEpochNanos",
                 1,
-                args -> Long.toString(
-                        args.time(0).getEpochSecond() * 1_000_000_000 + args.time(0).get(ChronoField.NANO_OF_SECOND)));
+                args -> Long.toString(args.time(0).getEpochSecond() * 1_000_000_000
+                        + args.time(0).get(ChronoField.NANO_OF_SECOND)));
         define("unixToTime", 1, args -> {
             long count = Long.parseLong(args.text(0));
             return switch (args.text(0).length()) {

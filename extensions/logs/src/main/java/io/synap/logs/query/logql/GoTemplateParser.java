@@ -182,7 +182,8 @@ final class GoTemplateParser {
         if (isFunction(word)) {
             return function(word, List.of());
         }
-        if (word.startsWith("$") || (word.startsWith(".") && !LogQlLexer.isDigit(charAt(position - word.length() + 1)))) {
+        if (word.startsWith("$")
+                || (word.startsWith(".") && !LogQlLexer.isDigit(charAt(position - word.length() + 1)))) {
             return reference(word);
         }
         if (word.equals("true") || word.equals("false")) {

@@ -54,7 +54,8 @@ final class IpAddressMatcher implements Predicate<String> {
 
     /** Returns an empty array if the text is not an IP address. */
     private static byte[] parseAddress(String text) {
-        if (text.contains("::") || text.chars().filter(character -> character == ':').count() >= 6) {
+        if (text.contains("::")
+                || text.chars().filter(character -> character == ':').count() >= 6) {
             try {
                 return text.contains("%")
                         ? new byte[0]

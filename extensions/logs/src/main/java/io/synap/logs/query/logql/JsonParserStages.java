@@ -129,8 +129,9 @@ final class JsonParserStages {
     private static void flatten(JsonParser json, StringBuilder name, LogQlPipelineLine entry) throws IOException {
         int prefixLength = name.length();
         while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {
-            String key =
-                    prefixLength == 0 ? LabelSets.toLabelName(json.currentName()) : LabelSets.sanitized(json.currentName());
+            String key = prefixLength == 0
+                    ? LabelSets.toLabelName(json.currentName())
+                    : LabelSets.sanitized(json.currentName());
             name.setLength(prefixLength);
             name.append(prefixLength == 0 || key.isEmpty() ? "" : "_").append(key);
             JsonToken value = json.nextToken();

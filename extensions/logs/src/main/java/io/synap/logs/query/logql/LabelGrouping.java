@@ -39,6 +39,7 @@ record LabelGrouping(boolean isWithout, Set<String> names) {
 
     Map<SortedMap<String, String>, List<LogQlSeries>> groupSeries(List<LogQlSeries> series) {
         return series.stream()
-                .collect(Collectors.groupingBy(member -> groupKey(member.labels()), LinkedHashMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(
+                        member -> groupKey(member.labels()), LinkedHashMap::new, Collectors.toList()));
     }
 }

@@ -8,8 +8,9 @@ record LabelMatcher(String name, String operator, String value, Predicate<String
     static LabelMatcher parse(String name, LogQlTokenStream tokens) {
         String operator = tokens.expect("=", "!=", "=~", "!~");
         String value = tokens.string();
-        Predicate<String> test =
-                operator.endsWith("~") ? tokens.checked(() -> tokens.regexes().fullMatchPredicate(value)) : value::equals;
+        Predicate<String> test = operator.endsWith("~")
+                ? tokens.checked(() -> tokens.regexes().fullMatchPredicate(value))
+                : value::equals;
         return new LabelMatcher(name, operator, value, operator.startsWith("!") ? test.negate() : test);
     }
 }

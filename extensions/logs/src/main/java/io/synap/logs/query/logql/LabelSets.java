@@ -52,7 +52,9 @@ public final class LabelSets {
         for (int i = 0; i < key.length(); i++) {
             if (!isNameChar(key.charAt(i))) {
                 StringBuilder name = new StringBuilder();
-                key.strip().codePoints().forEach(codePoint -> name.append(isNameChar(codePoint) ? (char) codePoint : '_'));
+                key.strip()
+                        .codePoints()
+                        .forEach(codePoint -> name.append(isNameChar(codePoint) ? (char) codePoint : '_'));
                 return name.toString();
             }
         }

@@ -50,7 +50,9 @@ record LogQlBinaryExpression(
         if (operator.isSetOperator()) {
             return filter(evaluation, leftSeries, rightSeries, operator == LogQlOperator.AND);
         }
-        return matching.many() == Cardinality.RIGHT ? join(evaluation, rightSeries, leftSeries) : join(evaluation, leftSeries, rightSeries);
+        return matching.many() == Cardinality.RIGHT
+                ? join(evaluation, rightSeries, leftSeries)
+                : join(evaluation, leftSeries, rightSeries);
     }
 
     @Override

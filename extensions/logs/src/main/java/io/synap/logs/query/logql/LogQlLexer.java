@@ -68,9 +68,10 @@ final class LogQlLexer {
 
     SynapException error(int index, String message) {
         int lineStart = text.lastIndexOf('\n', index - 1) + 1;
-        long line = text.chars().limit(index).filter(character -> character == '\n').count() + 1;
-        return LogQlQuery.invalidQuery("parse error at line " + line + ", col " + (text.codePointCount(lineStart, index) + 1)
-                + ": " + message);
+        long line =
+                text.chars().limit(index).filter(character -> character == '\n').count() + 1;
+        return LogQlQuery.invalidQuery("parse error at line " + line + ", col "
+                + (text.codePointCount(lineStart, index) + 1) + ": " + message);
     }
 
     private Token readString(int start) {

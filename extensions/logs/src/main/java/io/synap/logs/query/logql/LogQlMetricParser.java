@@ -37,7 +37,8 @@ final class LogQlMetricParser {
             Token token = tokens.take();
             boolean isBool = tokens.accept("bool");
             LogQlBinaryExpression.Matching matching = parseMatching();
-            LogQlMetricExpression right = parseExpression(operator.precedence + (operator == LogQlOperator.POWER ? 0 : 1));
+            LogQlMetricExpression right =
+                    parseExpression(operator.precedence + (operator == LogQlOperator.POWER ? 0 : 1));
             if (operator.isSetOperator() && (left instanceof Scalar || right instanceof Scalar)) {
                 throw tokens.error(
                         token,
@@ -62,7 +63,9 @@ final class LogQlMetricParser {
                         ? LogQlBinaryExpression.Cardinality.RIGHT
                         : LogQlBinaryExpression.Cardinality.NONE;
         return new LogQlBinaryExpression.Matching(
-                on, many, many != LogQlBinaryExpression.Cardinality.NONE && tokens.is("(") ? parseLabelNames() : Set.of());
+                on,
+                many,
+                many != LogQlBinaryExpression.Cardinality.NONE && tokens.is("(") ? parseLabelNames() : Set.of());
     }
 
     private LogQlMetricExpression parseOperand() {
@@ -109,7 +112,8 @@ final class LogQlMetricParser {
         Token token = tokens.take();
         Optional<LabelGrouping> leadingGrouping = parseGrouping();
         record Arguments(int count, LogQlMetricExpression inner) {}
-        Arguments arguments = tokens.inParentheses(() -> new Arguments(name.endsWith("k") ? parseTopCount() : 0, parseExpression()));
+        Arguments arguments =
+                tokens.inParentheses(() -> new Arguments(name.endsWith("k") ? parseTopCount() : 0, parseExpression()));
         Optional<LabelGrouping> explicitGrouping = leadingGrouping.or(this::parseGrouping);
         if (explicitGrouping.isPresent() && (name.startsWith("sort") || name.equals("approx_topk"))) {
             throw tokens.error(token, "grouping not allowed for " + name + " aggregation");
@@ -162,7 +166,8 @@ final class LogQlMetricParser {
         pipelines.add(arguments.range().pipeline());
         LabelGrouping defaultGrouping =
                 function == LogQlRangeFunction.ABSENT_OVER_TIME ? LabelGrouping.NO_LABELS : LabelGrouping.ALL_LABELS;
-        return new RangeAggregation(function, arguments.quantile(), arguments.range(), grouping.orElse(defaultGrouping));
+        return new RangeAggregation(
+                function, arguments.quantile(), arguments.range(), grouping.orElse(defaultGrouping));
     }
 
     private LogQlMetricExpression parseLabelReplace() {

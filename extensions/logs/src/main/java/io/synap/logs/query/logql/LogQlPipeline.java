@@ -55,8 +55,9 @@ public final class LogQlPipeline {
     /** The labels that the stages depend on; empty if they need the text. */
     Optional<Set<String>> labelsRead() {
         return stages.stream().allMatch(stage -> stage.kind() == LogQlStage.Kind.ONLY_LABELS)
-                ? Optional.of(
-                        stages.stream().flatMap(stage -> stage.requirements().stream()).collect(Collectors.toSet()))
+                ? Optional.of(stages.stream()
+                        .flatMap(stage -> stage.requirements().stream())
+                        .collect(Collectors.toSet()))
                 : Optional.empty();
     }
 

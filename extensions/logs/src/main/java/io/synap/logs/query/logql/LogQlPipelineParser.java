@@ -146,7 +146,9 @@ final class LogQlPipelineParser {
             case "logfmt" -> LogQlStage.of(Kind.PARSES, List.of(), logfmt()::extract);
             case "pattern" ->
                 LogQlStage.of(
-                        Kind.PARSES, List.of(), parseStringArgument(tokens, text -> LogQlLinePattern.parse(text, false))::extract);
+                        Kind.PARSES,
+                        List.of(),
+                        parseStringArgument(tokens, text -> LogQlLinePattern.parse(text, false))::extract);
             case "regexp" -> LogQlStage.of(Kind.PARSES, List.of(), parseStringArgument(tokens, this::regexp));
             case "unpack" -> LogQlStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
             case "decolorize" ->
@@ -184,7 +186,10 @@ final class LogQlPipelineParser {
                 tokens.countPart();
                 String name = tokens.identifier();
                 extractions.put(
-                        name, tokens.accept("=") ? parseStringArgument(tokens, reader) : tokens.checked(() -> reader.apply(name)));
+                        name,
+                        tokens.accept("=")
+                                ? parseStringArgument(tokens, reader)
+                                : tokens.checked(() -> reader.apply(name)));
             } while (tokens.accept(","));
         }
         return extractions;
@@ -200,8 +205,8 @@ final class LogQlPipelineParser {
         return entry -> {
             Matcher matcher = regexes.matcher(pattern, entry.text());
             if (matcher.find()) {
-                groups.forEach((name, group) ->
-                        entry.extract(LabelSets.toLabelName(name), Objects.requireNonNullElse(matcher.group(group), "")));
+                groups.forEach((name, group) -> entry.extract(
+                        LabelSets.toLabelName(name), Objects.requireNonNullElse(matcher.group(group), "")));
             }
         };
     }

@@ -52,7 +52,8 @@ public final class LogQlQuery {
     /** Returns a log query's pipeline, for processing individual lines. Throws for a metric query. */
     public LogQlPipeline pipeline() {
         if (isMetric()) {
-            throw invalidQuery("a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
+            throw invalidQuery(
+                    "a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
         }
         return pipelines.getFirst();
     }
@@ -109,7 +110,8 @@ public final class LogQlQuery {
             }
             return resultLines.size() < limit && bytes[0] < LINES_BYTES_MAX;
         });
-        return new LogQueryResult(resultLines, !isComplete || (resultLines.size() < limit && bytes[0] >= LINES_BYTES_MAX));
+        return new LogQueryResult(
+                resultLines, !isComplete || (resultLines.size() < limit && bytes[0] >= LINES_BYTES_MAX));
     }
 
     /** Runs a metric query: over a range with {@link QueryTimeSteps#of}, or for an instant with {@link QueryTimeSteps#at}. */

@@ -27,7 +27,8 @@ final class LogQlRangeParser {
     }
 
     private LogQlPipelineParser parseLogExpression() {
-        LogQlPipelineParser parser = tokens.is("(") ? tokens.inParentheses(this::parseLogExpression) : new LogQlPipelineParser(tokens);
+        LogQlPipelineParser parser =
+                tokens.is("(") ? tokens.inParentheses(this::parseLogExpression) : new LogQlPipelineParser(tokens);
         boolean isBare = unwrap == null && !parser.pipeline().hasStages();
         parseRange();
         if (isBare) {

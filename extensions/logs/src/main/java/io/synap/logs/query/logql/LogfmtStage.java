@@ -17,7 +17,9 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> key
     /** The key that an expression names. Loki needs quotes around a key such as "a.b"; here they are optional. */
     static String key(String expression) {
         String key = expression.strip();
-        return key.startsWith("\"") && GoStringLiterals.findEnd(key, 0) == key.length() ? GoStringLiterals.unquote(key) : key;
+        return key.startsWith("\"") && GoStringLiterals.findEnd(key, 0) == key.length()
+                ? GoStringLiterals.unquote(key)
+                : key;
     }
 
     void extract(LogQlPipelineLine entry) {

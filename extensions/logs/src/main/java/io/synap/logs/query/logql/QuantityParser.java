@@ -99,7 +99,8 @@ public final class QuantityParser {
             int end = runEnd(text, unitStart, false);
             String digits = text.substring(next, unitStart);
             String unit = text.substring(unitStart, end);
-            Long factor = allowsLongUnits && LONG_UNITS.containsKey(unit) ? LONG_UNITS.get(unit) : SHORT_UNITS.get(unit);
+            Long factor =
+                    allowsLongUnits && LONG_UNITS.containsKey(unit) ? LONG_UNITS.get(unit) : SHORT_UNITS.get(unit);
             if (factor == null
                     || digits.isEmpty()
                     || digits.equals(".")

@@ -41,7 +41,9 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         boolean groupsByUnwrappedLabel = range.unwrap() != null
                 && !groups.isWithout()
                 && groups.names().contains(range.unwrap().label());
-        return groupsByUnwrappedLabel ? Optional.empty() : Optional.of(new RangeAggregation(function, quantile, range, groups));
+        return groupsByUnwrappedLabel
+                ? Optional.empty()
+                : Optional.of(new RangeAggregation(function, quantile, range, groups));
     }
 
     @Override
@@ -166,7 +168,8 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
     }
 
     /** Evaluates absent_over_time. An incomplete read yields no samples, because it cannot prove absence. */
-    private List<LogQlSeries> absentSeries(LogQlMetricContext evaluation, List<LogQlSeries> present, boolean isComplete) {
+    private List<LogQlSeries> absentSeries(
+            LogQlMetricContext evaluation, List<LogQlSeries> present, boolean isComplete) {
         LogQlSeries absent = evaluation.newSeries(range.pipeline().selector().equalities());
         evaluation.forEachStep(step -> {
             if (isComplete && present.stream().noneMatch(series -> series.has(step))) {

@@ -76,7 +76,8 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     }
 
     /** @param heapReserver see {@link #reserve} */
-    IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration timeout, LongConsumer heapReserver) {
+    IndexedLogQlSource(
+            LogProjectStore store, LogSearchIndex index, String project, Duration timeout, LongConsumer heapReserver) {
         this.heapReserver = heapReserver;
         this.store = store;
         this.index = index;
@@ -121,7 +122,8 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         search(
                 LogSearchCriteria.ofStreams(project, fromNanos, toNanos, selector::test, List.of()),
                 search -> search.countByStream(labels -> {
-                    if (!streamsByLabels.containsKey(labels) && (streamsByLabels.size() == STREAMS_MAX || heldBytes[0] >= STREAMS_BYTES_MAX)) {
+                    if (!streamsByLabels.containsKey(labels)
+                            && (streamsByLabels.size() == STREAMS_MAX || heldBytes[0] >= STREAMS_BYTES_MAX)) {
                         isPartial = true;
                         return (_, _) -> {};
                     }
@@ -181,7 +183,8 @@ public final class IndexedLogQlSource implements LogQlLineSource {
             search(
                     LogSearchCriteria.of(store, project, filters(scan).put("level", level.text())),
                     search -> search.countByStream(stream -> scan.streams().test(stream)
-                            ? accumulator.counterFor(stream, stream.containsKey(LokiStreamLabels.LEVEL) ? Map.of() : metadata)
+                            ? accumulator.counterFor(
+                                    stream, stream.containsKey(LokiStreamLabels.LEVEL) ? Map.of() : metadata)
                             : (_, _) -> {}));
         }
     }

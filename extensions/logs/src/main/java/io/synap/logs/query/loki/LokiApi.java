@@ -54,17 +54,26 @@ public final class LokiApi {
         handlers.add(LokiDescriptors.LOKI_LABEL_VALUES, handler(LokiLabelQueries::values));
         handlers.add(LokiDescriptors.LOKI_SERIES, handler(LokiLabelQueries::series));
         handlers.add(LokiDescriptors.LOKI_STATS, handler(LokiLabelQueries::stats));
-        handlers.add(LokiDescriptors.LOKI_VOLUME, handler(lokiRequest -> new LokiVolumeQuery(lokiRequest).writeTotals()));
-        handlers.add(LokiDescriptors.LOKI_VOLUME_RANGE, handler(lokiRequest -> new LokiVolumeQuery(lokiRequest).writeRange()));
+        handlers.add(
+                LokiDescriptors.LOKI_VOLUME, handler(lokiRequest -> new LokiVolumeQuery(lokiRequest).writeTotals()));
+        handlers.add(
+                LokiDescriptors.LOKI_VOLUME_RANGE,
+                handler(lokiRequest -> new LokiVolumeQuery(lokiRequest).writeRange()));
         handlers.add(
                 LokiDescriptors.LOKI_PATTERNS,
-                handler(lokiRequest ->
-                        new LokiPatternQuery(lokiRequest, new StoredPatternReader(store.rooms(lokiRequest.project()))).writeResponse()));
+                handler(lokiRequest -> new LokiPatternQuery(
+                                lokiRequest, new StoredPatternReader(store.rooms(lokiRequest.project())))
+                        .writeResponse()));
         handlers.add(LokiDescriptors.LOKI_DETECTED_LABELS, handler(LokiLabelQueries::detectedLabels));
-        handlers.add(LokiDescriptors.LOKI_DETECTED_FIELDS, handler(lokiRequest -> new LokiDetectedFields(lokiRequest).writeFields()));
-        handlers.add(LokiDescriptors.LOKI_FIELD_VALUES, handler(lokiRequest -> new LokiDetectedFields(lokiRequest).writeValues()));
         handlers.add(
-                LokiDescriptors.LOKI_BUILD_INFO, handler(lokiRequest -> lokiRequest.out().writeStringField("version", LOKI_VERSION)));
+                LokiDescriptors.LOKI_DETECTED_FIELDS,
+                handler(lokiRequest -> new LokiDetectedFields(lokiRequest).writeFields()));
+        handlers.add(
+                LokiDescriptors.LOKI_FIELD_VALUES,
+                handler(lokiRequest -> new LokiDetectedFields(lokiRequest).writeValues()));
+        handlers.add(
+                LokiDescriptors.LOKI_BUILD_INFO,
+                handler(lokiRequest -> lokiRequest.out().writeStringField("version", LOKI_VERSION)));
     }
 
     private ExtensionHandler handler(Route route) {

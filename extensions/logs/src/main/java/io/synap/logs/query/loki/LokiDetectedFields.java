@@ -74,7 +74,9 @@ final class LokiDetectedFields {
         this.request = request;
         LokiParameters parameters = request.parameters();
         limit = parameters.count(
-                "limit", parameters.count("field_limit", LIMIT_DEFAULT, LokiParameters.LINES_MAX), LokiParameters.LINES_MAX);
+                "limit",
+                parameters.count("field_limit", LIMIT_DEFAULT, LokiParameters.LINES_MAX),
+                LokiParameters.LINES_MAX);
         linesLeft = parameters.count("line_limit", LIMIT_DEFAULT, LokiParameters.LINES_MAX);
     }
 
@@ -178,7 +180,9 @@ final class LokiDetectedFields {
                     json.skipChildren();
                 } else if (token.isScalarValue()) {
                     List<String> path = new ArrayList<>();
-                    for (JsonStreamContext context = json.getParsingContext(); context.inObject(); context = context.getParent()) {
+                    for (JsonStreamContext context = json.getParsingContext();
+                            context.inObject();
+                            context = context.getParent()) {
                         path.add(context.getCurrentName());
                     }
                     String name = LabelSets.toLabelName(String.join("_", path.reversed()));

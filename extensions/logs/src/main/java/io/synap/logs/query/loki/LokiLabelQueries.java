@@ -22,7 +22,8 @@ final class LokiLabelQueries {
 
     static void values(LokiRequest request) throws IOException {
         request.beginData()
-                .writeObject(valuesByName(request).getOrDefault(request.parameters().text("name"), new TreeSet<>()));
+                .writeObject(
+                        valuesByName(request).getOrDefault(request.parameters().text("name"), new TreeSet<>()));
     }
 
     static void detectedLabels(LokiRequest request) throws IOException {

@@ -48,7 +48,8 @@ final class LokiPatternFilter {
             return literal.substring(from);
         }
         int to = from;
-        for (int foundAt = linePosition; (foundAt = line.indexOf(literal.substring(from, tokenEnd(literal, to)), foundAt)) >= 0; ) {
+        for (int foundAt = linePosition;
+                (foundAt = line.indexOf(literal.substring(from, tokenEnd(literal, to)), foundAt)) >= 0; ) {
             to = tokenEnd(literal, to);
         }
         // Drop a trailing angle bracket, which could form a placeholder with the next part.

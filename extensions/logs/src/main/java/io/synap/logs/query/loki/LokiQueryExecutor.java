@@ -23,8 +23,8 @@ final class LokiQueryExecutor {
         if (!query.isMetric()) {
             throw ExtensionRequest.invalid("a log query needs a range; send it to query_range");
         }
-        LogQlMetricResult result =
-                query.metrics(request.source(), QueryTimeSteps.at(request.parameters().time()));
+        LogQlMetricResult result = query.metrics(
+                request.source(), QueryTimeSteps.at(request.parameters().time()));
         if (result.isScalar()) {
             LokiResultWriter.sample(
                     LokiResultWriter.begin(request, "scalar"),
@@ -63,7 +63,8 @@ final class LokiQueryExecutor {
         JsonGenerator out = LokiResultWriter.begin(request, "streams");
         for (Map.Entry<SortedMap<String, String>, List<LabeledLogLine>> stream :
                 result.streams(parameters.categorizesLabels()).entrySet()) {
-            out.writeObject(LokiResultWriter.Stream.of(stream.getKey(), stream.getValue(), parameters.categorizesLabels()));
+            out.writeObject(
+                    LokiResultWriter.Stream.of(stream.getKey(), stream.getValue(), parameters.categorizesLabels()));
         }
         LokiResultWriter.end(request, result.lines().size());
     }

@@ -30,7 +30,8 @@ final class LokiResultWriter {
         request.out().writeEndArray();
         request.out()
                 .writeObjectField(
-                        "stats", Map.of("summary", new TreeMap<>(request.source().summary(returned))));
+                        "stats",
+                        Map.of("summary", new TreeMap<>(request.source().summary(returned))));
         request.out().writeEndObject();
     }
 
@@ -38,7 +39,8 @@ final class LokiResultWriter {
     record Stream(Map<String, String> stream, List<List<Object>> values) {
         static Stream of(Map<String, String> labels, List<LabeledLogLine> lines, boolean categorizesLabels) {
             return new Stream(
-                    labels, lines.stream().map(line -> entry(line, categorizesLabels)).toList());
+                    labels,
+                    lines.stream().map(line -> entry(line, categorizesLabels)).toList());
         }
 
         private static List<Object> entry(LabeledLogLine line, boolean categorizesLabels) {

@@ -28,7 +28,9 @@ public final class LokiTailRequest {
             return line == null
                     ? null
                     : SnakeCaseJson.write(LokiResultWriter.Stream.of(
-                            categorizesLabels ? new TreeMap<>(line.stream()) : line.labels(), List.of(line), categorizesLabels));
+                            categorizesLabels ? new TreeMap<>(line.stream()) : line.labels(),
+                            List.of(line),
+                            categorizesLabels));
         }
     }
 

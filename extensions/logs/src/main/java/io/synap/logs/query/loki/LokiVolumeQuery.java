@@ -53,7 +53,9 @@ final class LokiVolumeQuery {
         if (!names.isEmpty()) {
             groupLabels.keySet().retainAll(names);
         }
-        return aggregatesByLabelName ? groupLabels.keySet().stream().map(name -> Map.of(name, "")).toList() : List.of(groupLabels);
+        return aggregatesByLabelName
+                ? groupLabels.keySet().stream().map(name -> Map.of(name, "")).toList()
+                : List.of(groupLabels);
     }
 
     private List<Map.Entry<Map<String, String>, Long>> largest() {
@@ -74,7 +76,8 @@ final class LokiVolumeQuery {
         JsonGenerator out = LokiResultWriter.begin(request, "vector");
         for (Map.Entry<Map<String, String>, Long> volume : largest) {
             LokiResultWriter.beginSeries(out, volume.getKey(), false);
-            LokiResultWriter.point(out, request.parameters().end(), volume.getValue().doubleValue());
+            LokiResultWriter.point(
+                    out, request.parameters().end(), volume.getValue().doubleValue());
             LokiResultWriter.endSeries(out, false);
         }
         LokiResultWriter.end(request, largest.size());

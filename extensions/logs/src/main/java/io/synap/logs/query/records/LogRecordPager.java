@@ -111,7 +111,10 @@ public final class LogRecordPager {
 
     /** @param roomPrefix the name of a room without the id of its project */
     public LogRecordPager(
-            LogProjectStore store, ExtensionRequest request, String roomPrefix, Function<String, Reader> readerFactory) {
+            LogProjectStore store,
+            ExtensionRequest request,
+            String roomPrefix,
+            Function<String, Reader> readerFactory) {
         this.roomPrefix = roomPrefix;
         this.readerFactory = readerFactory;
         this.store = store;
@@ -144,8 +147,8 @@ public final class LogRecordPager {
     }
 
     private String cursor(Position position) {
-        return (descending ? "desc." : "asc.") + position.millis() + "." + position.sequence() + "." + position.index() + "."
-                + position.project();
+        return (descending ? "desc." : "asc.") + position.millis() + "." + position.sequence() + "." + position.index()
+                + "." + position.project();
     }
 
     public ExtensionReply readPage(List<String> projects) {

@@ -255,7 +255,8 @@ public final class LogRecordQuery {
             return List.of();
         }
         List<Found> records = recordsOf(project, event);
-        records.replaceAll(record -> record.withPattern(requestedPatternIds.getOrDefault(record.patternId(), record.patternId())));
+        records.replaceAll(
+                record -> record.withPattern(requestedPatternIds.getOrDefault(record.patternId(), record.patternId())));
         return records;
     }
 
@@ -265,7 +266,8 @@ public final class LogRecordQuery {
         long received = LogProjectRooms.receivedMillis(event);
         List<Found> records = new ArrayList<>();
         for (LogRecord record : LogRecord.decode(event.value())) {
-            records.add(new Found(project, event.streamId(), records.size(), received, source, record.patternId(), record));
+            records.add(
+                    new Found(project, event.streamId(), records.size(), received, source, record.patternId(), record));
         }
         return records;
     }
@@ -273,14 +275,16 @@ public final class LogRecordQuery {
     /**
      * Decodes only the records at these indexes, which is faster than decoding all. Each is passed with its JSON size.
      */
-    public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> consumer) {
+    public static void recordsOf(
+            String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> consumer) {
         String source = RawLineBatch.sourceOf(event);
         long received = LogProjectRooms.receivedMillis(event);
         LogRecord.decode(
                 event.value(),
                 indexes,
                 (index, record, bytes) -> consumer.accept(
-                        new Found(project, event.streamId(), index, received, source, record.patternId(), record), bytes));
+                        new Found(project, event.streamId(), index, received, source, record.patternId(), record),
+                        bytes));
     }
 
     /** Returns a record's JSON, with null for unknown string fields. */
@@ -322,8 +326,8 @@ public final class LogRecordQuery {
         return entry.body().length()
                 + 2L * entry.message().length()
                 + entry.fields().entrySet().stream()
-                        .mapToLong(
-                                field -> field.getKey().length() + field.getValue().length())
+                        .mapToLong(field ->
+                                field.getKey().length() + field.getValue().length())
                         .sum();
     }
 

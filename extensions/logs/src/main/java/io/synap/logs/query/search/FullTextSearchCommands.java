@@ -133,7 +133,10 @@ public final class FullTextSearchCommands {
     }
 
     private static List<FieldValueCounts.Group> largest(List<FieldValueCounts.Group> allGroups, int limit) {
-        return allGroups.stream().filter(group -> !group.value.isEmpty()).limit(limit).toList();
+        return allGroups.stream()
+                .filter(group -> !group.value.isEmpty())
+                .limit(limit)
+                .toList();
     }
 
     private static long total(List<FieldValueCounts.Group> groups) {
@@ -147,7 +150,8 @@ public final class FullTextSearchCommands {
     }
 
     private ExtensionReply status(ExtensionRequest request) {
-        try (LogIndexSearch search = startSearch(LogSearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
+        try (LogIndexSearch search =
+                startSearch(LogSearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
             long records = search.count();
             LogIndexStatus status = search.lag().status();
             ObjectNode json = search.lag()

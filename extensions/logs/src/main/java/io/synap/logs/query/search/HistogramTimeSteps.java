@@ -43,7 +43,10 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
     private static long roundWidth(long spanMillis) {
         long widthMin = Math.ceilDiv(spanMillis, COUNT_TARGET - 1);
         long day = ROUND_WIDTHS.getLast();
-        return ROUND_WIDTHS.stream().filter(width -> width >= widthMin).findFirst().orElse(Math.ceilDiv(widthMin, day) * day);
+        return ROUND_WIDTHS.stream()
+                .filter(width -> width >= widthMin)
+                .findFirst()
+                .orElse(Math.ceilDiv(widthMin, day) * day);
     }
 
     /** Returns the step index, which is out of bounds for a time outside the range. */

@@ -54,8 +54,9 @@ record LogSearchQuery(
             throw ExtensionRequest.invalid("the mode " + mode + " needs a question in q");
         }
         SemanticPatternSearch.Result semanticResult = finder.apply(text, patternsMax);
-        List<String> ids =
-                semanticResult.matches().stream().map(SemanticPatternSearch.Match::id).toList();
+        List<String> ids = semanticResult.matches().stream()
+                .map(SemanticPatternSearch.Match::id)
+                .toList();
         return new LogSearchQuery(
                 LogSearchCriteria.of(store, request.project(), arguments, mode.equals("both"), ids),
                 semanticResult.matches(),
@@ -68,7 +69,8 @@ record LogSearchQuery(
         json.set("index", search.lag().json());
         if (patterns != null) {
             ArrayNode patternsJson = json.putArray("patterns");
-            patterns.forEach(match -> patternsJson.addObject()
+            patterns.forEach(match -> patternsJson
+                    .addObject()
                     .put("id", match.id())
                     .put("template", match.pattern().template())
                     .put("score", Math.round(match.score() * 1000) / 1000.0));

@@ -36,7 +36,8 @@ public final class SavedSearches {
             long createdMs,
             long updatedMs) {}
 
-    private static final ProjectMetadataStore.Kind<SavedSearch> KIND = new ProjectMetadataStore.Kind<>("search", SavedSearch.class);
+    private static final ProjectMetadataStore.Kind<SavedSearch> KIND =
+            new ProjectMetadataStore.Kind<>("search", SavedSearch.class);
 
     private static final int SEARCHES_MAX = 1000;
     private static final int QUERY_BYTES_MAX = 4096;

@@ -46,10 +46,7 @@ final class EmbeddingEncoderLoader {
                     .orElseThrow(() -> new IOException("no jar in this folder has an encoder"));
         } catch (IOException | ServiceConfigurationError | LinkageError e) {
             LoggerFactory.getLogger(EmbeddingEncoderLoader.class)
-                    .error(
-                            "the model in {} cannot be loaded; the built-in encoder is used until a restart",
-                            folder,
-                            e);
+                    .error("the model in {} cannot be loaded; the built-in encoder is used until a restart", folder, e);
             return new LexicalEmbeddingEncoder();
         }
     }

@@ -52,7 +52,8 @@ final class HybridRanker {
         List<String> stems = WordStemmer.stems(text);
         double[] matches = query.matches(stems);
         Arrays.setAll(patternsWithTerm, i -> patternsWithTerm[i] + matches[i]);
-        long termCount = stems.stream().filter(SynonymVocabulary.ENGLISH::isSignificant).count();
+        long termCount =
+                stems.stream().filter(SynonymVocabulary.ENGLISH::isSignificant).count();
         patterns++;
         terms += termCount;
         candidates.put(pattern.id(), new Candidate(pattern, matches, termCount, similarity, hasVector));
@@ -61,7 +62,8 @@ final class HybridRanker {
             List<Candidate> topCandidates = new ArrayList<>(best(this::bm25));
             topCandidates.addAll(best(Candidate::similarity));
             candidates.clear();
-            topCandidates.forEach(candidate -> candidates.put(candidate.pattern().id(), candidate));
+            topCandidates.forEach(
+                    candidate -> candidates.put(candidate.pattern().id(), candidate));
         }
     }
 
@@ -73,8 +75,10 @@ final class HybridRanker {
                     Integer wordsRank = bm25Ranks.get(candidate.pattern().id());
                     Integer meaningRank = vectorRanks.get(candidate.pattern().id());
                     // Do not penalize a pattern for a missing vector.
-                    double score = reciprocalRank(wordsRank) + reciprocalRank(candidate.hasVector() ? meaningRank : wordsRank);
-                    return new SemanticPatternSearch.Match(candidate.pattern(), score, wordsRank, meaningRank, candidate.similarity());
+                    double score =
+                            reciprocalRank(wordsRank) + reciprocalRank(candidate.hasVector() ? meaningRank : wordsRank);
+                    return new SemanticPatternSearch.Match(
+                            candidate.pattern(), score, wordsRank, meaningRank, candidate.similarity());
                 })
                 .filter(match -> match.score() > 0)
                 .sorted(Comparator.comparingDouble(SemanticPatternSearch.Match::score)

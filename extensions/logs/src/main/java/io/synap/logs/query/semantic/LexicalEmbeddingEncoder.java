@@ -44,12 +44,18 @@ public final class LexicalEmbeddingEncoder implements Encoder {
         stems.forEach(stem -> addStem(values, stem));
         for (SynonymVocabulary.Occurrence occurrence : SynonymVocabulary.ENGLISH.occurrences(stems)) {
             // A word in many synonym groups gets less weight in each.
-            add(values, occurrence.group().name(), occurrence.group().weight() / Math.sqrt(Math.sqrt(occurrence.groupCount())));
+            add(
+                    values,
+                    occurrence.group().name(),
+                    occurrence.group().weight() / Math.sqrt(Math.sqrt(occurrence.groupCount())));
         }
         double length = Math.sqrt(NORM_PADDING
-                + values.values().stream().mapToDouble(weight -> weight * weight).sum());
+                + values.values().stream()
+                        .mapToDouble(weight -> weight * weight)
+                        .sum());
         ByteBuffer vector = ByteBuffer.allocate(values.size() * Integer.BYTES);
-        values.forEach((dimension, value) -> vector.putInt(dimension << 8 | (int) Math.round(VALUE_MAX * value / length)));
+        values.forEach(
+                (dimension, value) -> vector.putInt(dimension << 8 | (int) Math.round(VALUE_MAX * value / length)));
         return vector.array();
     }
 

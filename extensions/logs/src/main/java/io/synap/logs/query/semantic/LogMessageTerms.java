@@ -38,7 +38,8 @@ public final class LogMessageTerms {
 
     /** The words of a text with blanks between them, without numbers, ids, addresses and paths. */
     public static String plain(String text) {
-        return SEPARATORS.splitAsStream(text)
+        return SEPARATORS
+                .splitAsStream(text)
                 .filter(token ->
                         !VALUE.matcher(token).find() || CODE.matcher(token).matches())
                 .flatMap(token -> WordStemmer.split(token).stream())

@@ -108,8 +108,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
     }
 
     private Result search(String project, @Nullable List<PatternSummary> candidates, String query, int limit) {
-        if (query.length() > QUERY_CHARS_MAX
-                || WordStemmer.split(query).isEmpty()) {
+        if (query.length() > QUERY_CHARS_MAX || WordStemmer.split(query).isEmpty()) {
             throw ExtensionRequest.invalid(
                     "a question has at least one word, and at most " + QUERY_CHARS_MAX + " characters");
         }
@@ -166,7 +165,8 @@ public final class SemanticPatternSearch implements AutoCloseable {
         try {
             for (Iterator<PatternSummary> iterator = searchablePatterns(project); !isClosed && iterator.hasNext(); ) {
                 String text = textOf(iterator.next());
-                if (embeddingCache.get(project, text) == null && !embeddingCache.put(project, text, encoder.encode(text))) {
+                if (embeddingCache.get(project, text) == null
+                        && !embeddingCache.put(project, text, encoder.encode(text))) {
                     break;
                 }
             }

@@ -35,7 +35,8 @@ final class SemanticQuery {
         for (SynonymVocabulary.Occurrence occurrence : SynonymVocabulary.ENGLISH.occurrences(stems)) {
             for (String stem : occurrence.stems()) {
                 if (terms.contains(stem)) {
-                    occurrence.group()
+                    occurrence
+                            .group()
                             .phrases()
                             .forEach(phrase -> synonyms.computeIfAbsent(phrase.getFirst(), key -> new ArrayList<>())
                                     .add(new Synonym(
@@ -64,7 +65,10 @@ final class SemanticQuery {
                 matches[i] = Math.max(matches[i], match(terms.get(i), stem));
             }
             for (Synonym synonym : synonyms.getOrDefault(stem, List.of())) {
-                if (stems.subList(position, Math.min(stems.size(), position + synonym.stems().size()))
+                if (stems.subList(
+                                position,
+                                Math.min(
+                                        stems.size(), position + synonym.stems().size()))
                         .equals(synonym.stems())) {
                     matches[synonym.term()] = Math.max(matches[synonym.term()], synonym.weight());
                 }

@@ -41,8 +41,8 @@ public final class SemanticSearchCommands {
         SemanticPatternSearch.Result result = search.find(request.project(), request.text(QUESTION), limit);
         List<Row> rows =
                 result.matches().stream().map(SemanticSearchCommands::row).toList();
-        return ExtensionReply.of(
-                new Response(rows, result.encoder(), result.patterns(), result.patternsWithoutVector(), result.timedOut()));
+        return ExtensionReply.of(new Response(
+                rows, result.encoder(), result.patterns(), result.patternsWithoutVector(), result.timedOut()));
     }
 
     private static Row row(SemanticPatternSearch.Match match) {

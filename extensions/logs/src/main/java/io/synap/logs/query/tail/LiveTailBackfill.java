@@ -33,7 +33,10 @@ final class LiveTailBackfill {
     private long bytes;
 
     LiveTailBackfill(
-            LogProjectRooms rooms, LogRecordQuery query, LiveTailSubscription.RecordFormat format, LiveTailCursor start) {
+            LogProjectRooms rooms,
+            LogRecordQuery query,
+            LiveTailSubscription.RecordFormat format,
+            LiveTailCursor start) {
         this.rooms = rooms;
         this.query = query;
         this.format = format;
@@ -86,8 +89,8 @@ final class LiveTailBackfill {
 
     /** Returns whether a limit is exceeded, and adds a gap marker if so. */
     private boolean stopIfOverLimit(boolean isBudgetExhausted) {
-        boolean isOverLimit =
-                bytes > (isBudgetExhausted ? LiveTailService.GUARANTEED_BYTES : BYTES_MAX) || System.nanoTime() - deadline > 0;
+        boolean isOverLimit = bytes > (isBudgetExhausted ? LiveTailService.GUARANTEED_BYTES : BYTES_MAX)
+                || System.nanoTime() - deadline > 0;
         if (isOverLimit) {
             updates.add(new LiveTailSubscription.Update(start, null));
         }

@@ -107,7 +107,8 @@ public final class LiveTailSubscription {
     }
 
     private LiveTailBuffer newBuffer() {
-        return new LiveTailBuffer(service.bufferedBytes, () -> schedule(this::read), reason -> schedule(() -> end(reason)));
+        return new LiveTailBuffer(
+                service.bufferedBytes, () -> schedule(this::read), reason -> schedule(() -> end(reason)));
     }
 
     /** Asks for the first updates, or for more when all earlier ones are sent. */

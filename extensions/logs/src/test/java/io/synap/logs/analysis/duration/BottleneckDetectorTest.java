@@ -73,7 +73,8 @@ class BottleneckDetectorTest {
                         "ran 1d2h20m30s", 94830000.0,
                         "waited 1,250 ms, then left", 1250.0,
                         "took 2 minutes", 120000.0)
-                .forEach((text, millis) -> assertThat(extractDurations(text)).as(text).isEqualTo(Map.of("message", millis)));
+                .forEach((text, millis) ->
+                        assertThat(extractDurations(text)).as(text).isEqualTo(Map.of("message", millis)));
     }
 
     @Test

@@ -23,18 +23,22 @@ class ShareLinkRateLimiterTest {
         ShareLink link = link("a", "");
         assertThat(rateLimiter.tryPassword("reader", link, () -> true)).isTrue();
         for (int i = 0; i < 50; i++) {
-            assertThat(rateLimiter.tryPassword("guesser " + i, link, () -> false)).isFalse();
+            assertThat(rateLimiter.tryPassword("guesser " + i, link, () -> false))
+                    .isFalse();
         }
 
-        assertThatThrownBy(() -> rateLimiter.tryPassword("another", link, () -> true)).hasMessageContaining("for this link");
+        assertThatThrownBy(() -> rateLimiter.tryPassword("another", link, () -> true))
+                .hasMessageContaining("for this link");
         assertThat(rateLimiter.tryPassword("reader", link, () -> true)).isTrue();
-        assertThat(rateLimiter.tryPassword("another", link("b", ""), () -> true)).isTrue();
+        assertThat(rateLimiter.tryPassword("another", link("b", ""), () -> true))
+                .isTrue();
     }
 
     @Test
     void correctPasswordsDoNotCountTowardTheRateLimit() {
         for (int i = 0; i < 100; i++) {
-            assertThat(rateLimiter.tryPassword("reader", link("a", ""), () -> true)).isTrue();
+            assertThat(rateLimiter.tryPassword("reader", link("a", ""), () -> true))
+                    .isTrue();
             assertThat(rateLimiter.tryPassword("reader " + i, link("a", ""), () -> true))
                     .isTrue();
         }

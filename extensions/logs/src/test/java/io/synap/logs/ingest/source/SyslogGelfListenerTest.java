@@ -32,7 +32,8 @@ class SyslogGelfListenerTest {
 
     private final LogSourceHeapBudget heapBudget = new LogSourceHeapBudget();
     private final FakeLogSourceSink project = new FakeLogSourceSink();
-    private final UncommittedLineBuffer lineBuffer = new UncommittedLineBuffer(project, heapBudget, new LogAnalysisCounters());
+    private final UncommittedLineBuffer lineBuffer =
+            new UncommittedLineBuffer(project, heapBudget, new LogAnalysisCounters());
     private final List<IngestProblem> problems = new ArrayList<>();
     private final GelfChunkAssembler chunkAssembler = new GelfChunkAssembler(heapBudget, problems::add);
 
@@ -88,14 +89,15 @@ class SyslogGelfListenerTest {
 
         assertThat(frames(large + "\n100000 " + large + "<2>a\n9 <3>b", 5000))
                 .containsExactly("65536 bytes cut", "65536 bytes cut", "<2>a", "<3>b cut");
-        assertThat(heapBudget.partialMessageBytes.drainPermits()).isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
+        assertThat(heapBudget.partialMessageBytes.drainPermits())
+                .isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
         assertThat(frames(large + "\n<2>a", 1000)).containsExactly("4096 bytes cut", "<2>a");
     }
 
     @Test
     void decodesRsyslogEscapesAndNamesStreamAfterHostAndProgram() {
-        RawLogLine line =
-                SyslogGelfListener.toSyslogLine("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
+        RawLogLine line = SyslogGelfListener.toSyslogLine(
+                "<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
 
         assertThat(line.text()).endsWith("order #0123 failed\n\tat Shop.buy");
         assertThat(line.stream()).isEqualTo("web1 shop");
@@ -115,7 +117,8 @@ class SyslogGelfListenerTest {
         chunkAssembler.expire(GelfChunkAssembler.ASSEMBLY_TIMEOUT_NANOS);
 
         assertThat(problems).containsExactly(IngestProblem.REJECTED, IngestProblem.DROPPED);
-        assertThat(heapBudget.partialMessageBytes.availablePermits()).isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
+        assertThat(heapBudget.partialMessageBytes.availablePermits())
+                .isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
     }
 
     @Test
@@ -137,7 +140,8 @@ class SyslogGelfListenerTest {
         SyslogGelfListener listener = new SyslogGelfListener(source, "", network, heapBudget, lineBuffer);
 
         network.connections.accept(new ByteArrayInputStream(sent.toByteArray()));
-        assertThat(heapBudget.partialMessageBytes.drainPermits()).isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
+        assertThat(heapBudget.partialMessageBytes.drainPermits())
+                .isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
         network.connections.accept(new ByteArrayInputStream(sent.toByteArray()));
         listener.close();
 

@@ -109,11 +109,12 @@ class LogPatternRegistryTest {
                 ids.keySet().forEach(message -> present.put(message, fixture.add(message)));
             } while (!present.equals(before));
             fixture.restart();
-            present.forEach(
-                    (message, id) -> assertThat(fixture.add(message)).as(message).isEqualTo(id));
+            present.forEach((message, id) ->
+                    assertThat(fixture.add(message)).as(message).isEqualTo(id));
         }
         StoredPatternReader stored = fixture.commit();
-        ids.forEach((message, id) -> assertThat(stored.ids(fixture.add(message))).contains(id));
+        ids.forEach(
+                (message, id) -> assertThat(stored.ids(fixture.add(message))).contains(id));
     }
 
     @Test
@@ -126,7 +127,8 @@ class LogPatternRegistryTest {
         fixture.restart();
 
         assertThat(fixture.add("opened for user zoe at LOCAL(0) today")).isEqualTo(wide);
-        assertThat(fixture.details(wide).at("/variables/1/top/1/value").asText()).isEqualTo("LOCAL(0)");
+        assertThat(fixture.details(wide).at("/variables/1/top/1/value").asText())
+                .isEqualTo("LOCAL(0)");
         assertThat(fixture.add("closed for user ann")).isEqualTo(fixture.add("closed for user bob"));
     }
 

@@ -215,7 +215,8 @@ class PatternMinerTest {
     void restoredMinerRecognizesKnownVariableValues() {
         addNames("guest % has left", 0, 4);
         PatternMiner next = new PatternMiner(1 << 20, ended::add);
-        miner.patterns().forEach(pattern -> next.restore(pattern.hash(), pattern.tokenizedTemplate(), pattern.toStored()));
+        miner.patterns()
+                .forEach(pattern -> next.restore(pattern.hash(), pattern.tokenizedTemplate(), pattern.toStored()));
         next.add("mail to ann sent", 0);
         assertThat(next.add("mail to dan sent", 0).template()).isEqualTo("mail to <*> sent");
     }

@@ -62,7 +62,9 @@ class Version0PatternsTest {
     private static LogPattern store(PatternMiner miner, String message) {
         LogPattern first = new LogPattern(new VariableMasker().maskAsVersion0(message, 0), 0);
         return miner.restore(
-                first.hash(), first.tokenizedTemplate(), new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
+                first.hash(),
+                first.tokenizedTemplate(),
+                new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
     }
 
     @Test

@@ -80,7 +80,8 @@ final class ClusteredBus {
     }
 
     private static MessageConsumer<Object> subscribe(EventBus bus, Consumer<byte[]> receiver) {
-        return bus.consumer(ADDRESS, message -> receiver.accept(message.body() instanceof byte[] bytes ? bytes : new byte[0]));
+        return bus.consumer(
+                ADDRESS, message -> receiver.accept(message.body() instanceof byte[] bytes ? bytes : new byte[0]));
     }
 
     boolean publish(byte[] message) {

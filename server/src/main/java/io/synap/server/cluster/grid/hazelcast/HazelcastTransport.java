@@ -102,7 +102,8 @@ public final class HazelcastTransport implements GridTransport {
             List<String> entries = new ArrayList<>();
             for (Member member : current.hazelcast().getCluster().getMembers()) {
                 seeds.remember(member.getAddress());
-                entries.add(Objects.requireNonNullElse(member.getAttribute(HazelcastConfigFactory.ENTRY_ATTRIBUTE), ""));
+                entries.add(
+                        Objects.requireNonNullElse(member.getAttribute(HazelcastConfigFactory.ENTRY_ATTRIBUTE), ""));
             }
             withServerClassLoader(() -> current.listener().onMembers(entries));
         }

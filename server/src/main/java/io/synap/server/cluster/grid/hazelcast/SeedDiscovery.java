@@ -55,7 +55,8 @@ final class SeedDiscovery implements DiscoveryStrategyFactory {
         Set<Address> addresses = new LinkedHashSet<>();
         for (String seed : seeds) {
             try {
-                GridSeeds.resolve(seed).forEach(address -> addresses.add(new Address(address.getAddress(), address.getPort())));
+                GridSeeds.resolve(seed)
+                        .forEach(address -> addresses.add(new Address(address.getAddress(), address.getPort())));
             } catch (UnknownHostException e) {
                 LOG.debug("the seed {} is not in DNS", seed, e);
             }

@@ -217,7 +217,9 @@ final class HyperLogLog {
         int offset = from;
         for (int step = 0; step < MERGE_STEPS && offset + 1 < length; step++) {
             int value = runValue(offset);
-            if (value != 0 && runValue(offset + 1) == value && runLength(offset) + runLength(offset + 1) <= VALUE_RUN_MAX) {
+            if (value != 0
+                    && runValue(offset + 1) == value
+                    && runLength(offset) + runLength(offset + 1) <= VALUE_RUN_MAX) {
                 var _ = putRun(offset, value, runLength(offset) + runLength(offset + 1));
                 shiftTail(offset + 2, -1);
             } else {

@@ -54,7 +54,8 @@ final class HyperLogLogEstimator {
         for (int rank = RANK_BITS; rank > 0; rank--) {
             sum = (sum + counts[rank]) / 2;
         }
-        return Math.round(ALPHA * registerCount * registerCount / (sum + registerCount * sigma(counts[0] / registerCount)));
+        return Math.round(
+                ALPHA * registerCount * registerCount / (sum + registerCount * sigma(counts[0] / registerCount)));
     }
 
     private static double sigma(double fraction) {

@@ -165,7 +165,8 @@ final class RespBitFieldCommands {
     private static long integerAfterPrefix(RespCommandContext request, int index, char prefix) {
         long address = request.address(index);
         int length = request.length(index);
-        boolean matches = length > 1 && RawMemory.getByte(address) == prefix && RespText.isLong(address + 1, length - 1);
+        boolean matches =
+                length > 1 && RawMemory.getByte(address) == prefix && RespText.isLong(address + 1, length - 1);
         return matches ? RespText.toLong(address + 1, length - 1) : -1;
     }
 

@@ -45,8 +45,21 @@ final class StringValueAccessor {
 
     /** Replaces the value of a key. */
     static void set(
-            RespCommandContext request, int keyIndex, KeyspaceEventType event, long value, int length, boolean keepsTtl) {
-        write(request, keyIndex, event, OperationType.SET, keepsTtl ? OperationFlags.KEEP_DEADLINE : 0, 0, value, length);
+            RespCommandContext request,
+            int keyIndex,
+            KeyspaceEventType event,
+            long value,
+            int length,
+            boolean keepsTtl) {
+        write(
+                request,
+                keyIndex,
+                event,
+                OperationType.SET,
+                keepsTtl ? OperationFlags.KEEP_DEADLINE : 0,
+                0,
+                value,
+                length);
     }
 
     /** Overwrites bytes of a value, which grows if necessary. */

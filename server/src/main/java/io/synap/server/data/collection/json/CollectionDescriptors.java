@@ -56,9 +56,12 @@ public final class CollectionDescriptors {
             .returns(flag("terminated", "Whether a script was running, and was stopped."));
 
     static final List<CommandSpec> STATISTICS = List.of(
-            stats(CommandFamily.HASH, "hash", "hashes").returns(keyCountField("total_hashes"), itemCountField("total_fields"), USAGE),
-            stats(CommandFamily.LIST, "list", "lists").returns(keyCountField("total_lists"), itemCountField("total_elements"), USAGE),
-            stats(CommandFamily.SET, "set", "sets").returns(keyCountField("total_sets"), itemCountField("total_members"), USAGE),
+            stats(CommandFamily.HASH, "hash", "hashes")
+                    .returns(keyCountField("total_hashes"), itemCountField("total_fields"), USAGE),
+            stats(CommandFamily.LIST, "list", "lists")
+                    .returns(keyCountField("total_lists"), itemCountField("total_elements"), USAGE),
+            stats(CommandFamily.SET, "set", "sets")
+                    .returns(keyCountField("total_sets"), itemCountField("total_members"), USAGE),
             stats(CommandFamily.SORTED_SET, "sortedset", "sorted sets")
                     .returns(
                             keyCountField("total_keys"),
@@ -102,14 +105,16 @@ public final class CollectionDescriptors {
         });
         specs.addAll(CommandGroup.commandsOf(ALL));
         for (RespCommandMapping mapping : RespCommandMappings.ALL) {
-            specs.add(mappedSpec(mapping, Objects.requireNonNull(byRedisName.get(mapping.redisName()), mapping.name())));
+            specs.add(
+                    mappedSpec(mapping, Objects.requireNonNull(byRedisName.get(mapping.redisName()), mapping.name())));
         }
         specs.addAll(CommandGroup.commandsOf(TransactionDescriptors.ALL));
         return specs;
     }
 
     private static CommandSpec mappedSpec(RespCommandMapping mapping, CommandSpec redis) {
-        CommandSpec spec = redis.renamed(mapping.name()).redis("", 0, KeySpec.NONE).named();
+        CommandSpec spec =
+                redis.renamed(mapping.name()).redis("", 0, KeySpec.NONE).named();
         for (RespCommandMapping.Argument argument : mapping.fields()) {
             if (argument.type() == RespArgumentType.KEY || argument.type() == RespArgumentType.KEYS) {
                 spec.of(ResourceKind.KEY, argument.field());

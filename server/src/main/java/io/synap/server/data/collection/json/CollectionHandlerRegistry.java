@@ -34,7 +34,9 @@ public final class CollectionHandlerRegistry {
         CommandRegistry registry = executor.registry();
         bridgeHandlers = new RespBridgeHandlers(executor, limits, shared.redis(), shared.counts());
         for (RespCommandMapping mapping : RespCommandMappings.ALL) {
-            registry.add(CommandCatalogue.get(mapping.name()), call -> bridgeHandlers.execute(mapping, call, call.payload(), false));
+            registry.add(
+                    CommandCatalogue.get(mapping.name()),
+                    call -> bridgeHandlers.execute(mapping, call, call.payload(), false));
         }
         for (CommandSpec spec : RespBridgeHandlers.PASS_THROUGH_COMMANDS) {
             registry.add(spec, call -> bridgeHandlers.executePassThrough(spec, call));
@@ -44,8 +46,8 @@ public final class CollectionHandlerRegistry {
         for (CommandSpec spec : CollectionDescriptors.STATISTICS) {
             registry.add(spec, call -> {
                 PendingReply client = executor.currentReply();
-                call.defer(
-                        new CollectionStatsScan(spec, executor.access(), shared.counts(), key -> cardinality(key, client)));
+                call.defer(new CollectionStatsScan(
+                        spec, executor.access(), shared.counts(), key -> cardinality(key, client)));
             });
         }
         new TransactionHandlers(executor, limits, bridgeHandlers, shared.transactions()).register();
@@ -53,14 +55,17 @@ public final class CollectionHandlerRegistry {
 
     public void register(HttpRouteBinder routes) {
         for (RespCommandMapping mapping : RespCommandMappings.ALL) {
-            mapping.endpoints().forEach(endpoint -> routes.add(endpoint.route(), new CollectionHttpHandler(bridgeHandlers, endpoint)));
+            mapping.endpoints()
+                    .forEach(endpoint ->
+                            routes.add(endpoint.route(), new CollectionHttpHandler(bridgeHandlers, endpoint)));
         }
     }
 
     /** The estimate of a HyperLogLog; 0 for a string that only begins like one. */
     private long cardinality(byte[] key, PendingReply client) {
         try {
-            byte[] reply = bridgeHandlers.redis()
+            byte[] reply = bridgeHandlers
+                    .redis()
                     .execute(List.of(JsonToRespTranslator.ascii("PFCOUNT"), key), client)
                     .resultNow();
             return reply[0] == ':'

@@ -66,7 +66,8 @@ final class JsonToRespTranslator {
     }
 
     private boolean fieldEquals(String field, String text) {
-        return argumentsOf(field).stream().anyMatch(item -> new String(item, StandardCharsets.US_ASCII).equalsIgnoreCase(text));
+        return argumentsOf(field).stream()
+                .anyMatch(item -> new String(item, StandardCharsets.US_ASCII).equalsIgnoreCase(text));
     }
 
     List<List<byte[]>> steps() {

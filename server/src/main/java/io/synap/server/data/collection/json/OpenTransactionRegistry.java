@@ -167,9 +167,11 @@ public final class OpenTransactionRegistry {
     }
 
     private void reserveBytes(OpenTransaction transaction, boolean isWithinCountLimit, long additionalBytes) {
-        if (!isWithinCountLimit || transaction.bytes + additionalBytes > TRANSACTION_BYTES_MAX || bytes + additionalBytes > TOTAL_BYTES_MAX) {
-            String reason = "a transaction has at most limits.command_batch_max commands and " + (TRANSACTION_BYTES_MAX >> 20)
-                    + " MiB, and all together " + (TOTAL_BYTES_MAX >> 20) + " MiB";
+        if (!isWithinCountLimit
+                || transaction.bytes + additionalBytes > TRANSACTION_BYTES_MAX
+                || bytes + additionalBytes > TOTAL_BYTES_MAX) {
+            String reason = "a transaction has at most limits.command_batch_max commands and "
+                    + (TRANSACTION_BYTES_MAX >> 20) + " MiB, and all together " + (TOTAL_BYTES_MAX >> 20) + " MiB";
             abort(transaction, reason);
             throw new SynapException(ErrorCode.LIMIT_REACHED, reason);
         }
@@ -179,7 +181,8 @@ public final class OpenTransactionRegistry {
 
     private static void ensureNotAborted(OpenTransaction transaction) {
         if (transaction.abortReason != null) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the transaction was discarded: " + transaction.abortReason);
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT, "the transaction was discarded: " + transaction.abortReason);
         }
     }
 
@@ -197,7 +200,8 @@ public final class OpenTransactionRegistry {
         if (transaction != null) {
             return transaction;
         }
-        if (transactions.size() >= OPEN_MAX || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAtLimit(owner.account()))) {
+        if (transactions.size() >= OPEN_MAX
+                || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAtLimit(owner.account()))) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "at most " + OPEN_MAX + " transactions can be open, and " + OPEN_PER_ACCOUNT_MAX

@@ -161,14 +161,19 @@ public final class RespBridgeHandlers {
             if (job.session() != null) {
                 job.session().allowOvertaking();
             }
-            call.poll(Kind.KEY, respTranslator.keys(), waitMillis, (out, isLastAttempt) -> attempt(job, out, isLastAttempt, writer));
+            call.poll(
+                    Kind.KEY,
+                    respTranslator.keys(),
+                    waitMillis,
+                    (out, isLastAttempt) -> attempt(job, out, isLastAttempt, writer));
         } else {
             executeAndRespond(job, call, writer);
         }
     }
 
     /** One attempt of a long poll. Returns false if the reply is null and the request keeps waiting. */
-    private boolean attempt(Job job, ResultEncoder out, boolean isLastAttempt, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    private boolean attempt(
+            Job job, ResultEncoder out, boolean isLastAttempt, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         byte[] encoded;
         try {
             encoded = executeAtomically(job, isLastAttempt).resultNow();
@@ -236,7 +241,11 @@ public final class RespBridgeHandlers {
     }
 
     void killScript(CommandCall call) {
-        call.out().beginObject().name("terminated").flag(runScriptSubcommand("KILL")).endObject();
+        call.out()
+                .beginObject()
+                .name("terminated")
+                .flag(runScriptSubcommand("KILL"))
+                .endObject();
     }
 
     /** Runs a SCRIPT subcommand. Returns false on NOTBUSY, which means that no script is running. */
@@ -311,7 +320,9 @@ public final class RespBridgeHandlers {
     }
 
     private @Nullable IdempotencySequencer session(CommandSpec spec) {
-        return spec.writes() && !accessor.isInTransaction() ? executor.currentReply().session() : null;
+        return spec.writes() && !accessor.isInTransaction()
+                ? executor.currentReply().session()
+                : null;
     }
 
     /**
@@ -357,20 +368,22 @@ public final class RespBridgeHandlers {
         }
         Predicate<byte[]> isDefinite = encoded -> (isLastAttempt || encoded[0] != '_') && !isTemporaryError(encoded);
         List<CompletableFuture<byte[]>> replies = new ArrayList<>();
-        byte[] result = sessions.executeOnce(job.session(), job.spec().name(), job.shards(), job.mayNeedMoreShards(), isDefinite, () -> {
-            accessor.transaction()
-                    .allowSuspension(job.session() != null && job.steps().size() == 1);
-            for (List<byte[]> step : job.steps()) {
-                replies.add(redis().execute(step, job.client(), job.connection(), this::checkReplyFits));
-                if (!replies.getLast().isDone()) {
-                    return new byte[0];
-                }
-                if (replies.getLast().resultNow()[0] == '-') {
-                    return replies.getLast().resultNow();
-                }
-            }
-            return replies.get(job.resultStep()).resultNow();
-        });
+        byte[] result = sessions.executeOnce(
+                job.session(), job.spec().name(), job.shards(), job.mayNeedMoreShards(), isDefinite, () -> {
+                    accessor.transaction()
+                            .allowSuspension(
+                                    job.session() != null && job.steps().size() == 1);
+                    for (List<byte[]> step : job.steps()) {
+                        replies.add(redis().execute(step, job.client(), job.connection(), this::checkReplyFits));
+                        if (!replies.getLast().isDone()) {
+                            return new byte[0];
+                        }
+                        if (replies.getLast().resultNow()[0] == '-') {
+                            return replies.getLast().resultNow();
+                        }
+                    }
+                    return replies.get(job.resultStep()).resultNow();
+                });
         return replies.isEmpty() || replies.getLast().isDone()
                 ? CompletableFuture.completedFuture(result)
                 : replies.getLast();
@@ -404,7 +417,8 @@ public final class RespBridgeHandlers {
         throw budget.overloadedError();
     }
 
-    private void writeResult(Job job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    private void writeResult(
+            Job job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         long heap = 0;
         try {
             heap = reserveHeap(encoded, job.spec().writes());

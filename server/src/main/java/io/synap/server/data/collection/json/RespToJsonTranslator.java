@@ -30,7 +30,10 @@ final class RespToJsonTranslator {
     private final NativeByteString scratch;
 
     RespToJsonTranslator(
-            ResultEncoder out, RespCommandMapping mapping, JsonToRespTranslator respTranslator, NativeByteString scratch) {
+            ResultEncoder out,
+            RespCommandMapping mapping,
+            JsonToRespTranslator respTranslator,
+            NativeByteString scratch) {
         this.out = out;
         this.mapping = mapping;
         this.respTranslator = respTranslator;
@@ -204,13 +207,15 @@ final class RespToJsonTranslator {
                     "a field is not UTF-8, so this route cannot show it; use the command " + mapping.name());
         }
         out.name(name + "_base64").beginObject();
-        binaryNameIndexes.forEach(i ->
-                writeAny(out.name(Base64.getEncoder().encodeToString(pairs.get(i).bytes())), pairs.get(i + 1)));
+        binaryNameIndexes.forEach(i -> writeAny(
+                out.name(Base64.getEncoder().encodeToString(pairs.get(i).bytes())), pairs.get(i + 1)));
         out.endObject();
     }
 
     private void writePage(String cursor) {
-        out.beginObject().name("limit").number(integer(respTranslator.argumentsOf("limit").getFirst()));
+        out.beginObject()
+                .name("limit")
+                .number(integer(respTranslator.argumentsOf("limit").getFirst()));
         out.name("cursor").any(cursor.equals("0") ? null : cursor).endObject();
     }
 

@@ -92,7 +92,10 @@ final class TransactionHandlers {
             long bytes) {}
 
     TransactionHandlers(
-            CommandExecutor executor, CommandLimits limits, RespBridgeHandlers bridge, OpenTransactionRegistry openTransactions) {
+            CommandExecutor executor,
+            CommandLimits limits,
+            RespBridgeHandlers bridge,
+            OpenTransactionRegistry openTransactions) {
         this.executor = executor;
         this.accessor = executor.access();
         this.limits = limits;
@@ -175,7 +178,8 @@ final class TransactionHandlers {
     private void watch(CommandCall call) {
         List<String> keys = call.payload().texts(TransactionDescriptors.KEYS, limits.batchMax());
         List<Watched> watched = new ArrayList<>();
-        ResultEncoder out = beginSuccessResponse(call, "Keys watched").name("versions").beginObject();
+        ResultEncoder out =
+                beginSuccessResponse(call, "Keys watched").name("versions").beginObject();
         for (String key : keys.stream().distinct().toList()) {
             call.accessFilter().require(scratch.set(key));
             byte[] name = scratch.toArray();
@@ -261,7 +265,11 @@ final class TransactionHandlers {
      * @param isFirstAccessCheck false if the commands already passed access control when they were queued
      */
     private void execute(
-            CommandCall call, List<Step> steps, List<Watched> watched, Map<Bytes, Long> rooms, boolean isFirstAccessCheck) {
+            CommandCall call,
+            List<Step> steps,
+            List<Watched> watched,
+            Map<Bytes, Long> rooms,
+            boolean isFirstAccessCheck) {
         long bytes = steps.stream()
                 .mapToLong(step -> OpenTransactionRegistry.bytesOf(step.payload()))
                 .sum();
@@ -275,30 +283,36 @@ final class TransactionHandlers {
         for (PlannedStep plannedStep : planned) {
             shards |= plannedStep.shards();
         }
-        boolean needsAllShards = planned.stream().anyMatch(plannedStep -> RespBridgeHandlers.usesUnnamedKeys(plannedStep.effective()));
-        call.out().verbatim(bridge.sessions().executeOnce(executor.currentReply().session(), "transaction", shards, needsAllShards, () -> {
-            if (needsAllShards) {
-                // The enclosing shard transaction keeps these locks. Any wait for a long script therefore comes before
-                // the first write.
-                accessor.begin(accessor.groups().servedShards());
-                accessor.commit();
-            }
-            JsonResultEncoder out = new JsonResultEncoder(256);
-            boolean unchanged = watched.stream().allMatch(watch -> version(watch.key()) == watch.version())
-                    && rooms.entrySet().stream().allMatch(watch -> nextOffset(watch.getKey()) == watch.getValue());
-            out.beginObject().name("success").flag(unchanged);
-            if (unchanged) {
-                admit(planned);
-                performDryRun(call, planned);
-                out.name("results").beginArray();
-                Set<Bytes> oversizedNames = new HashSet<>();
-                planned.forEach(plannedStep -> executeStep(call, plannedStep, out, oversizedNames));
-                out.endArray();
-            } else {
-                out.name("aborted").flag(true).name("message").text("a watched key has changed");
-            }
-            return out.endObject().toArray();
-        }));
+        boolean needsAllShards =
+                planned.stream().anyMatch(plannedStep -> RespBridgeHandlers.usesUnnamedKeys(plannedStep.effective()));
+        call.out()
+                .verbatim(bridge.sessions()
+                        .executeOnce(executor.currentReply().session(), "transaction", shards, needsAllShards, () -> {
+                            if (needsAllShards) {
+                                // The enclosing shard transaction keeps these locks. Any wait for a long script
+                                // therefore comes before
+                                // the first write.
+                                accessor.begin(accessor.groups().servedShards());
+                                accessor.commit();
+                            }
+                            JsonResultEncoder out = new JsonResultEncoder(256);
+                            boolean unchanged =
+                                    watched.stream().allMatch(watch -> version(watch.key()) == watch.version())
+                                            && rooms.entrySet().stream()
+                                                    .allMatch(watch -> nextOffset(watch.getKey()) == watch.getValue());
+                            out.beginObject().name("success").flag(unchanged);
+                            if (unchanged) {
+                                admit(planned);
+                                performDryRun(call, planned);
+                                out.name("results").beginArray();
+                                Set<Bytes> oversizedNames = new HashSet<>();
+                                planned.forEach(plannedStep -> executeStep(call, plannedStep, out, oversizedNames));
+                                out.endArray();
+                            } else {
+                                out.name("aborted").flag(true).name("message").text("a watched key has changed");
+                            }
+                            return out.endObject().toArray();
+                        }));
     }
 
     private void admit(List<PlannedStep> planned) {
@@ -306,8 +320,10 @@ final class TransactionHandlers {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         TransactionAdmission admission = new TransactionAdmission();
-        planned.forEach(plannedStep ->
-                admission.add(plannedStep.effective(), plannedStep.bytes(), plannedStep.names().size()));
+        planned.forEach(plannedStep -> admission.add(
+                plannedStep.effective(),
+                plannedStep.bytes(),
+                plannedStep.names().size()));
         admission.check(accessor);
         admission.prepare(accessor);
     }
@@ -329,7 +345,10 @@ final class TransactionHandlers {
         try (var dryRun = new TransactionDryRun(accessor)) {
             for (PlannedStep plannedStep : planned) {
                 CommandSpec spec = plannedStep.effective();
-                plannedStep.names().forEach(name -> dryRun.recordName(spec, scratch.set(name).address(), name.length));
+                plannedStep
+                        .names()
+                        .forEach(name ->
+                                dryRun.recordName(spec, scratch.set(name).address(), name.length));
                 int size = results.size();
                 if (needsCheck(plannedStep) && !dryRun.check(spec, () -> handle(call, plannedStep, results))) {
                     results.truncate(size);
@@ -343,8 +362,8 @@ final class TransactionHandlers {
         return TransactionDryRun.needsCheckOnRoom(
                         step.effective(), executor.currentReply().identity().permissions())
                 && step.names().stream()
-                        .anyMatch(
-                                name -> accessor.rooms().exists(scratch.set(name).address(), name.length));
+                        .anyMatch(name ->
+                                accessor.rooms().exists(scratch.set(name).address(), name.length));
     }
 
     private boolean needsCheck(PlannedStep step) {
@@ -380,7 +399,9 @@ final class TransactionHandlers {
         } catch (SynapException e) {
 
             if (e.code() == ErrorCode.NO_PERMISSION) {
-                call.identity().auditRefusal(spec.name(), executor.currentReply().authState().host(), e);
+                call.identity()
+                        .auditRefusal(
+                                spec.name(), executor.currentReply().authState().host(), e);
             }
             accessor.transaction().noteError(e, planned.effective().receives());
             out.truncate(size);

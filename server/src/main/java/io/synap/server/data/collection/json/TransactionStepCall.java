@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  * @param sizeMax the size that the results of the whole transaction may have
  */
 record TransactionStepCall(
-        CommandCall transactionCall, ResourceAccessFilter accessFilter, JsonObjectReader payload, ResultEncoder out, int sizeMax)
+        CommandCall transactionCall,
+        ResourceAccessFilter accessFilter,
+        JsonObjectReader payload,
+        ResultEncoder out,
+        int sizeMax)
         implements CommandCall {
     /** The most characters that JSON needs for a byte. */
     static final int ESCAPED_BYTES = 6;

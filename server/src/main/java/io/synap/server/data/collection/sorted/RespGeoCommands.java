@@ -52,7 +52,8 @@ final class RespGeoCommands {
         if (first == request.count() || (request.count() - first) % 3 != 0 || Integer.bitCount(conditions) > 1) {
             throw CollectionArgumentParser.syntaxError();
         }
-        CollectionOperationWriter out = collections.writer().put(SORTED_SET, request.key(1), request.length(1), conditions);
+        CollectionOperationWriter out =
+                collections.writer().put(SORTED_SET, request.key(1), request.length(1), conditions);
         for (int i = first; i < request.count(); i += 3) {
             double longitude = RespSortedSetCommands.parseDouble(request, i);
             double latitude = RespSortedSetCommands.parseDouble(request, i + 1);

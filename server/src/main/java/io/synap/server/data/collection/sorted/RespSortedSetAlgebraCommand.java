@@ -76,7 +76,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
 
     private double score;
 
-    private RespSortedSetAlgebraCommand(CollectionAccessor collections, Kind kind, OutputMode outputMode, int firstKey, int lastKey) {
+    private RespSortedSetAlgebraCommand(
+            CollectionAccessor collections, Kind kind, OutputMode outputMode, int firstKey, int lastKey) {
         super(collections, firstKey, lastKey, outputMode == OutputMode.STORED ? 1 : 0);
         this.kind = kind;
         this.outputMode = outputMode;
@@ -84,16 +85,27 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     static void register(RespCommandTable table, CollectionAccessor collections) {
-        table.add(SortedSetDescriptors.ZUNION, request -> execute(collections, request, Kind.ZUNION, OutputMode.REPLIED));
-        table.add(SortedSetDescriptors.ZUNIONSTORE, request -> execute(collections, request, Kind.ZUNION, OutputMode.STORED));
-        table.add(SortedSetDescriptors.ZINTER, request -> execute(collections, request, Kind.ZINTER, OutputMode.REPLIED));
-        table.add(SortedSetDescriptors.ZINTERSTORE, request -> execute(collections, request, Kind.ZINTER, OutputMode.STORED));
+        table.add(
+                SortedSetDescriptors.ZUNION, request -> execute(collections, request, Kind.ZUNION, OutputMode.REPLIED));
+        table.add(
+                SortedSetDescriptors.ZUNIONSTORE,
+                request -> execute(collections, request, Kind.ZUNION, OutputMode.STORED));
+        table.add(
+                SortedSetDescriptors.ZINTER, request -> execute(collections, request, Kind.ZINTER, OutputMode.REPLIED));
+        table.add(
+                SortedSetDescriptors.ZINTERSTORE,
+                request -> execute(collections, request, Kind.ZINTER, OutputMode.STORED));
         table.add(SortedSetDescriptors.ZDIFF, request -> execute(collections, request, Kind.ZDIFF, OutputMode.REPLIED));
-        table.add(SortedSetDescriptors.ZDIFFSTORE, request -> execute(collections, request, Kind.ZDIFF, OutputMode.STORED));
-        table.add(SortedSetDescriptors.ZINTERCARD, request -> execute(collections, request, Kind.ZINTER, OutputMode.COUNTED));
+        table.add(
+                SortedSetDescriptors.ZDIFFSTORE,
+                request -> execute(collections, request, Kind.ZDIFF, OutputMode.STORED));
+        table.add(
+                SortedSetDescriptors.ZINTERCARD,
+                request -> execute(collections, request, Kind.ZINTER, OutputMode.COUNTED));
     }
 
-    private static void execute(CollectionAccessor collections, RespCommandContext request, Kind kind, OutputMode outputMode) {
+    private static void execute(
+            CollectionAccessor collections, RespCommandContext request, Kind kind, OutputMode outputMode) {
         int index = outputMode == OutputMode.STORED ? 2 : 1;
         long count = request.integer(index);
         if (count < 1) {
@@ -107,7 +119,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
 
     @Override
     protected CollectionCursor open(RespCommandContext request, int keyIndex) {
-        return collections.read(request, keyIndex, typeOf(request, keyIndex) == ValueType.SET ? ValueType.SET : SORTED_SET);
+        return collections.read(
+                request, keyIndex, typeOf(request, keyIndex) == ValueType.SET ? ValueType.SET : SORTED_SET);
     }
 
     @Override

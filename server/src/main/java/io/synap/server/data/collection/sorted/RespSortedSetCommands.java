@@ -67,7 +67,8 @@ public final class RespSortedSetCommands {
         RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
         table.add(SortedSetDescriptors.ZADD, request -> add(request, 0));
         table.add(SortedSetDescriptors.ZINCRBY, request -> add(request, INCREMENTS));
-        table.add(SortedSetDescriptors.ZREM, request -> collections.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
+        table.add(
+                SortedSetDescriptors.ZREM, request -> collections.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
         lockingTable.add(
                 SortedSetDescriptors.ZCARD,
                 request -> request.reply().integer(read(request).size()));
@@ -77,10 +78,12 @@ public final class RespSortedSetCommands {
         lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, true));
         lockingTable.add(
                 SortedSetDescriptors.ZRANDMEMBER,
-                request -> RespRandomMemberCommand.execute(collections, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE));
+                request -> RespRandomMemberCommand.execute(
+                        collections, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE));
         lockingTable.add(
                 SortedSetDescriptors.ZSCAN,
-                request -> RespCollectionScanCommand.execute(collections, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
+                request -> RespCollectionScanCommand.execute(
+                        collections, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
         lockingTable.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, true));
         lockingTable.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, false));
         table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, true));
@@ -276,12 +279,19 @@ public final class RespSortedSetCommands {
     private void multiPop(RespCommandContext request, boolean isBlocking) {
         MultiKeyPop.Arguments arguments = MultiKeyPop.Arguments.parse(request, isBlocking ? 2 : 1, "MIN", "MAX");
         long timeoutMillis = isBlocking ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
-        MultiKeyPop.execute(collections, request, SORTED_SET, arguments.firstKey(), arguments.lastKey(), timeoutMillis, (key, items) -> {
-            long count = Math.min(arguments.count(), items.size());
-            MultiKeyPop.beginReply(request, 2, key);
-            request.reply().array(Math.toIntExact(count));
-            popAndReply(request, key, items, count, arguments.isFirst(), PAIR);
-        });
+        MultiKeyPop.execute(
+                collections,
+                request,
+                SORTED_SET,
+                arguments.firstKey(),
+                arguments.lastKey(),
+                timeoutMillis,
+                (key, items) -> {
+                    long count = Math.min(arguments.count(), items.size());
+                    MultiKeyPop.beginReply(request, 2, key);
+                    request.reply().array(Math.toIntExact(count));
+                    popAndReply(request, key, items, count, arguments.isFirst(), PAIR);
+                });
     }
 
     private void popAndReply(

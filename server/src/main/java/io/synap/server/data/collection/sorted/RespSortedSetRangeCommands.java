@@ -40,7 +40,9 @@ final class RespSortedSetRangeCommands {
         lockingTable.add(
                 SortedSetDescriptors.ZREMRANGEBYLEX,
                 request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX));
-        table.add(SortedSetDescriptors.ZRANGESTORE, request -> request.run(new RespRangeStoreCommand(collections, request)));
+        table.add(
+                SortedSetDescriptors.ZRANGESTORE,
+                request -> request.run(new RespRangeStoreCommand(collections, request)));
     }
 
     private void range(RespCommandContext request, @Nullable Unit unit, boolean reversed) {
@@ -60,7 +62,8 @@ final class RespSortedSetRangeCommands {
         query.parseBounds(request, 2, unit);
         query.select(request, collections.open(request, 1, SORTED_SET));
         if (query.count() > 0) {
-            CollectionOperationWriter out = collections.writer().removeRanges(SORTED_SET, request.key(1), request.length(1));
+            CollectionOperationWriter out =
+                    collections.writer().removeRanges(SORTED_SET, request.key(1), request.length(1));
             var _ = CollectionAccessor.write(
                     request, event, out.range(query.first(), query.count()).end());
         }

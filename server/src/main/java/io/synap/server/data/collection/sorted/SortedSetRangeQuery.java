@@ -104,7 +104,8 @@ final class SortedSetRangeQuery {
 
     private static double score(RespCommandContext request, int boundIndex) {
         int skipped = firstByte(request, boundIndex) == '(' ? 1 : 0;
-        double score = DoubleTextCodec.parseLeniently(request.address(boundIndex) + skipped, request.length(boundIndex) - skipped);
+        double score = DoubleTextCodec.parseLeniently(
+                request.address(boundIndex) + skipped, request.length(boundIndex) - skipped);
         if (Double.isNaN(score)) {
             throw CollectionArgumentParser.error("min or max is not a float");
         }
@@ -112,7 +113,10 @@ final class SortedSetRangeQuery {
     }
 
     private static void validateLexBound(RespCommandContext request, int boundIndex) {
-        if (firstByte(request, boundIndex) != '(' && firstByte(request, boundIndex) != '[' && !request.is(boundIndex, "-") && !request.is(boundIndex, "+")) {
+        if (firstByte(request, boundIndex) != '('
+                && firstByte(request, boundIndex) != '['
+                && !request.is(boundIndex, "-")
+                && !request.is(boundIndex, "+")) {
             throw CollectionArgumentParser.error("min or max not valid string range item");
         }
     }
@@ -136,7 +140,8 @@ final class SortedSetRangeQuery {
         first = reversed ? to - offset - count : from + offset;
     }
 
-    private long countUpTo(RespCommandContext request, CollectionCursor items, int boundIndex, double score, boolean orEqual) {
+    private long countUpTo(
+            RespCommandContext request, CollectionCursor items, int boundIndex, double score, boolean orEqual) {
         if (unit == Unit.SCORE) {
             return items.countBelow(score, orEqual);
         }

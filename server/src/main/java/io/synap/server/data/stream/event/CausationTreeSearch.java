@@ -160,7 +160,8 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             adapter.batch().begin(streamStore, 1, 0);
             return adapter.access()
                     .historyReader()
-                    .slice(() -> streamStore.caused(causeId.address(), causeId.length(), cause.position, 1, this::collect));
+                    .slice(() ->
+                            streamStore.caused(causeId.address(), causeId.length(), cause.position, 1, this::collect));
         } finally {
             adapter.access().close();
         }
@@ -181,7 +182,12 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         StringBuilder plainCursor = new StringBuilder();
         for (Iterator<Cause> iterator = path.iterator(); iterator.hasNext(); ) {
             Cause cause = iterator.next();
-            plainCursor.append(cause.shard).append(' ').append(cause.position).append(' ').append(cause.id);
+            plainCursor
+                    .append(cause.shard)
+                    .append(' ')
+                    .append(cause.position)
+                    .append(' ')
+                    .append(cause.id);
             plainCursor.append(iterator.hasNext() ? "\n" : "");
         }
         return Base64.getUrlEncoder()

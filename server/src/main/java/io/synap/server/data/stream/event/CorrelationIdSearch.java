@@ -180,7 +180,8 @@ public final class CorrelationIdSearch {
                 matchedRooms.clear();
                 return adapter.access()
                         .historyReader()
-                        .slice(() -> streamStore.correlated(id.address(), id.length(), position, countMax, this::collect));
+                        .slice(() ->
+                                streamStore.correlated(id.address(), id.length(), position, countMax, this::collect));
             } finally {
                 adapter.access().close();
             }

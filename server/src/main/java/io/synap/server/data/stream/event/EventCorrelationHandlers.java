@@ -35,7 +35,8 @@ public final class EventCorrelationHandlers {
         if (correlation == null) {
             throw JsonObjectReader.invalid("'correlation_id' is missing");
         }
-        correlationSearch.searchAllRooms(call, correlation, query.textOrNull(CommonCommandFields.CURSOR), adapter.limit(query));
+        correlationSearch.searchAllRooms(
+                call, correlation, query.textOrNull(CommonCommandFields.CURSOR), adapter.limit(query));
     }
 
     private void descendants(CommandCall call) {
@@ -47,7 +48,11 @@ public final class EventCorrelationHandlers {
         adapter.withRoom(room -> requireExisted(room, eventId));
         RequestParameters query = call.arguments();
         CausationTreeSearch search = new CausationTreeSearch(
-                adapter, call.accessFilter(), event, query.textOrNull(CommonCommandFields.CURSOR), adapter.limit(query));
+                adapter,
+                call.accessFilter(),
+                event,
+                query.textOrNull(CommonCommandFields.CURSOR),
+                adapter.limit(query));
         var _ = ListPagination.begin(call);
         if (!search.write(call.out())) {
             call.defer(search);

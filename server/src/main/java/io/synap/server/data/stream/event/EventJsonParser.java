@@ -81,12 +81,14 @@ public final class EventJsonParser {
         if (!hasHeaders && traceparent == null) {
             return;
         }
-        JsonNode headersNode = hasHeaders ? event.any(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
+        JsonNode headersNode =
+                hasHeaders ? event.any(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
         if (!(headersNode instanceof ObjectNode headers)) {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
         boolean addsTraceparent = traceparent != null && !headers.has(RequestTracer.HEADER);
-        ValueJsonCodec.read(addsTraceparent ? headers.deepCopy().put(RequestTracer.HEADER, traceparent) : headers, value);
+        ValueJsonCodec.read(
+                addsTraceparent ? headers.deepCopy().put(RequestTracer.HEADER, traceparent) : headers, value);
         streamService.field(StreamEventFieldFormat.HEADERS, value);
         fieldCount += hasHeaders ? 1 : 0;
     }

@@ -54,11 +54,15 @@ public final class PartitionEventCodec {
      *     ignored
      * @param traceparent the trace context for their headers; null for none
      */
-    public long encode(byte[] room, List<JsonObjectReader> events, boolean compatibleApi, @Nullable String traceparent) {
+    public long encode(
+            byte[] room, List<JsonObjectReader> events, boolean compatibleApi, @Nullable String traceparent) {
         adapter.room.set(room);
         adapter.streamService().beginAppend(adapter.room, false);
         for (JsonObjectReader event : events) {
-            parser.add(compatibleApi ? event : event.allowOnly(StreamDescriptors.NEW_TOPIC_EVENT), compatibleApi, traceparent);
+            parser.add(
+                    compatibleApi ? event : event.allowOnly(StreamDescriptors.NEW_TOPIC_EVENT),
+                    compatibleApi,
+                    traceparent);
         }
         return adapter.streamService().endAppend();
     }

@@ -222,7 +222,9 @@ public final class RespStreamCommands {
         long events = reader.count(room, first, last, countMax);
         if (!RespStreamReader.fitsSingleRead(room, events)) {
             SlicedStreamRead slicedRead = new SlicedStreamRead(call, reader, false);
-            return reverse ? slicedRead.add(room, true, last, first, countMax) : slicedRead.add(room, false, first, last, countMax);
+            return reverse
+                    ? slicedRead.add(room, true, last, first, countMax)
+                    : slicedRead.add(room, false, first, last, countMax);
         }
         call.reply().array((int) events);
         if (reverse) {

@@ -77,7 +77,8 @@ public final class RespStreamEntryWriter {
         cursor.of(event);
         if (StoredStreamEvent.isLarge(event)) {
             long position = reply.reserve(HEAD_BYTES_MAX);
-            reply.advanceTo(putHead(position, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields));
+            reply.advanceTo(
+                    putHead(position, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields));
             while (cursor.next()) {
                 writeName(reply);
                 writeValue(reply, event, retain);

@@ -157,14 +157,16 @@ public final class RespStreamReader {
             return Math.min(countMax, last - first + 1);
         }
         counted = 0;
-        var _ = room.readOutlines(first, last, (int) Math.min(countMax, SINGLE_READ_EVENTS_MAX + 1), Long.MAX_VALUE, countSink);
+        var _ = room.readOutlines(
+                first, last, (int) Math.min(countMax, SINGLE_READ_EVENTS_MAX + 1), Long.MAX_VALUE, countSink);
         return counted;
     }
 
     /** Counts the events between two offsets, inclusive, that can be written while the shard stays locked. */
     public int countForSingleRead(StreamRoom room, long first, long last, long countMax) {
         counted = 0;
-        var _ = room.readOutlines(first, last, (int) Math.min(countMax, SINGLE_READ_EVENTS_MAX), SINGLE_READ_BYTES_MAX, countSink);
+        var _ = room.readOutlines(
+                first, last, (int) Math.min(countMax, SINGLE_READ_EVENTS_MAX), SINGLE_READ_BYTES_MAX, countSink);
         return counted;
     }
 
@@ -181,7 +183,8 @@ public final class RespStreamReader {
     }
 
     /** Writes events into a reply; see {@link HistoryReader#readSlice}. */
-    long readSlice(RespReplyEncoder reply, StreamRoom room, boolean reverse, long from, long to, int countMax, long bytesMax) {
+    long readSlice(
+            RespReplyEncoder reply, StreamRoom room, boolean reverse, long from, long to, int countMax, long bytesMax) {
         target = reply;
         return access.historyReader().readSlice(room, reverse, from, to, countMax, bytesMax, writeSink);
     }

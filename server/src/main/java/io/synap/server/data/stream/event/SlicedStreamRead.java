@@ -54,7 +54,14 @@ final class SlicedStreamRead {
         long remaining;
         int count;
 
-        RoomRead(byte[] room, long epoch, boolean reverse, long first, long last, long countMax, RespReplyEncoder buffer) {
+        RoomRead(
+                byte[] room,
+                long epoch,
+                boolean reverse,
+                long first,
+                long last,
+                long countMax,
+                RespReplyEncoder buffer) {
             this.room = room;
             this.epoch = epoch;
             this.reverse = reverse;

@@ -26,7 +26,8 @@ public final class StreamEventHandlers {
     private final JsonEventAppender appender;
     private final CorrelationIdSearch correlationSearch;
 
-    public StreamEventHandlers(StreamServiceAdapter adapter, JsonEventAppender appender, CorrelationIdSearch correlationSearch) {
+    public StreamEventHandlers(
+            StreamServiceAdapter adapter, JsonEventAppender appender, CorrelationIdSearch correlationSearch) {
         this.adapter = adapter;
         this.appender = appender;
         this.correlationSearch = correlationSearch;
@@ -140,7 +141,8 @@ public final class StreamEventHandlers {
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
         adapter.requireLogCapacity(32);
         EventId id = adapter.withRoom(room -> id(room, offset));
-        OperationOutcome outcome = OperationOutcomes.checked(adapter.streamService().remove(adapter.room, List.of(id)));
+        OperationOutcome outcome =
+                OperationOutcomes.checked(adapter.streamService().remove(adapter.room, List.of(id)));
         if (outcome.number() == 0) {
             throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
         }

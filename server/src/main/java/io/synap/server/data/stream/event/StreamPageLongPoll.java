@@ -61,7 +61,11 @@ public record StreamPageLongPoll(
             return;
         }
         byte[] name = adapter.room.toArray();
-        call.poll(DataTypeStore.Kind.ROOM, List.of(name), waitMillis, (encoder, lastAttempt) -> attempt(name, from, encoder, lastAttempt));
+        call.poll(
+                DataTypeStore.Kind.ROOM,
+                List.of(name),
+                waitMillis,
+                (encoder, lastAttempt) -> attempt(name, from, encoder, lastAttempt));
     }
 
     private long first(StreamRoom room) {
@@ -83,6 +87,7 @@ public record StreamPageLongPoll(
     }
 
     private StreamPageWriter page(StreamRoom room, long from) {
-        return new StreamPageWriter(adapter, room, reverse, from, reverse ? 0 : room.nextOffset() - 1, countMax, item, footer);
+        return new StreamPageWriter(
+                adapter, room, reverse, from, reverse ? 0 : room.nextOffset() - 1, countMax, item, footer);
     }
 }

@@ -8,7 +8,8 @@ import io.synap.server.transport.resp.RespCommandContext;
 
 /** Parses the options of XADD and XTRIM, and the id of XADD. Confined to one event loop, which reuses it. */
 final class StreamTrimArguments {
-    private static final String CONFLICTING_STRATEGIES = "syntax error, MAXLEN and MINID options at the same time are not compatible";
+    private static final String CONFLICTING_STRATEGIES =
+            "syntax error, MAXLEN and MINID options at the same time are not compatible";
     /** Maximum number of events that an approximate trim removes when LIMIT is missing. */
     private static final long LIMIT_DEFAULT = 10_000;
 

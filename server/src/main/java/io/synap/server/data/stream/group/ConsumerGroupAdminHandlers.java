@@ -92,7 +92,8 @@ public final class ConsumerGroupAdminHandlers {
         if (sharedExists ? EXCLUSIVE.equals(type) : exclusive && SharedGroupStatus.SHARED.equals(type)) {
             throw new SynapException(
                     ErrorCode.GROUP_EXISTS,
-                    "the room has a group of that name, which is " + (sharedExists ? SharedGroupStatus.SHARED : EXCLUSIVE));
+                    "the room has a group of that name, which is "
+                            + (sharedExists ? SharedGroupStatus.SHARED : EXCLUSIVE));
         }
         if (exclusive || EXCLUSIVE.equals(type)) {
             exclusive(call).put(call, adapter.room(), adapter.group);
@@ -126,12 +127,13 @@ public final class ConsumerGroupAdminHandlers {
                 SharedGroupSettingsJson.defaults(adapter.groupService().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, defaults);
         Start start = start(fields);
-        OperationOutcomes.checked(adapter.groupService().create(adapter.room(), adapter.group, config, start, -1, false));
+        OperationOutcomes.checked(
+                adapter.groupService().create(adapter.room(), adapter.group, config, start, -1, false));
     }
 
     private Start start(JsonObjectReader fields) {
-        StreamPageStart start =
-                StreamPageStart.of(fields, false).inNodeTime(adapter.groupService().access());
+        StreamPageStart start = StreamPageStart.of(fields, false)
+                .inNodeTime(adapter.groupService().access());
         if (start.equals(StreamPageStart.FIRST)) {
             return new Start.First();
         }
@@ -160,8 +162,8 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     private void show(CommandCall call) {
-        SharedGroupStatus status =
-                adapter.withGroup(group -> SharedGroupStatus.of(group, adapter.groupService().access()));
+        SharedGroupStatus status = adapter.withGroup(
+                group -> SharedGroupStatus.of(group, adapter.groupService().access()));
         status.write(call.out(), RoomIdentity.text(adapter.room().toArray()));
     }
 

@@ -139,7 +139,8 @@ public final class PendingEntryHandlers {
         }
         OperationRequester requester = call.checkedRequester();
         adapter.requireLogCapacity(1024);
-        OperationOutcomes.checked(deadLetters.redrive(adapter.room(), adapter.group, matching(fields), limit, (int) rate));
+        OperationOutcomes.checked(
+                deadLetters.redrive(adapter.room(), adapter.group, matching(fields), limit, (int) rate));
         redriveListener.onRedriveStarted(requester, Bytes.of(adapter.room()), Bytes.of(adapter.group));
         writeRedriveState(call.out());
     }
@@ -193,7 +194,9 @@ public final class PendingEntryHandlers {
             out.beginObject().name("active").flag(job != null && job.isActive());
             out.name("halted").flag(job != null && job.isPaused());
             out.name("redriven").number(job == null ? 0 : job.redriven());
-            out.name("died_again").number(job == null ? 0 : job.deadLetteredAgain()).endObject();
+            out.name("died_again")
+                    .number(job == null ? 0 : job.deadLetteredAgain())
+                    .endObject();
             return true;
         });
     }

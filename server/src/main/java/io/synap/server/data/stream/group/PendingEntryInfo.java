@@ -61,7 +61,9 @@ record PendingEntryInfo(
                 PendingStreamEntry.deliveries(pending),
                 access.toWall(PendingStreamEntry.deliveredAt(pending)),
                 access.toWall(
-                        reason == null ? PendingStreamEntry.deadline(pending) : PendingStreamEntry.deadLetteredAt(pending)),
+                        reason == null
+                                ? PendingStreamEntry.deadline(pending)
+                                : PendingStreamEntry.deadLetteredAt(pending)),
                 errorLength == 0
                         ? ""
                         : RoomIdentity.text(RawMemory.toArray(DeliveryFailureHistory.error(failures), errorLength)),

@@ -60,13 +60,17 @@ final class RespPendingListCommand implements ResumableCommand {
             if (group == null) {
                 throw RespConsumerGroupContext.groupNotFound(call, 1, 2, "");
             }
-            GroupConsumer consumerFilter = consumerIndex == 0 ? null : group.consumer(call.address(consumerIndex), call.length(consumerIndex));
+            GroupConsumer consumerFilter =
+                    consumerIndex == 0 ? null : group.consumer(call.address(consumerIndex), call.length(consumerIndex));
             long from = next < 0 ? group.pendingCeilingOfId(start.millis(), start.sequence()) : next;
             long now = call.access().now();
             next = from < 0 || (consumerIndex != 0 && consumerFilter == null)
                     ? -1
                     : group.visitPending(
-                            consumerFilter, from, ShardTransaction.ATOMIC_KEYS_MAX, pending -> visit(group, pending, now));
+                            consumerFilter,
+                            from,
+                            ShardTransaction.ATOMIC_KEYS_MAX,
+                            pending -> visit(group, pending, now));
         } finally {
             reader.close();
         }

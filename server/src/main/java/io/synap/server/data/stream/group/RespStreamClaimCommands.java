@@ -95,7 +95,8 @@ final class RespStreamClaimCommands {
                                     options,
                                     chunk,
                                     ShardAccessor.noSink())),
-                    () -> forEachChunk(ids, chunk -> progress.addResults(chunk.size(), claim(call, options, chunk, events))));
+                    () -> forEachChunk(
+                            ids, chunk -> progress.addResults(chunk.size(), claim(call, options, chunk, events))));
             if (to == end) {
                 call.reply().array((int) progress.total());
                 call.reply().append(events);

@@ -124,6 +124,7 @@ final class RespStreamPendingCommands {
     }
 
     static void writeId(RespReplyEncoder reply, long pending) {
-        RespStreamEntryWriter.writeId(reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
+        RespStreamEntryWriter.writeId(
+                reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
     }
 }

@@ -79,8 +79,8 @@ final class RespXGroupCommands {
             throw RespCommandContext.error(NO_KEY);
         }
         Start start = start(call, id.read(call.argument(4), 0));
-        Supplier<OperationOutcome> create =
-                () -> groupService.create(call.nameAt(2), call.argument(3), groupService.redisGroupConfig(), start, entriesRead, createRoom);
+        Supplier<OperationOutcome> create = () -> groupService.create(
+                call.nameAt(2), call.argument(3), groupService.redisGroupConfig(), start, entriesRead, createRoom);
         OperationOutcome outcome = createRoom ? context.reader().writeCreatingRoom(call, 2, create) : create.get();
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             throw RespCommandContext.error(NO_KEY);
@@ -129,7 +129,8 @@ final class RespXGroupCommands {
         requireGroup(call);
         SlicedCommandProgress progress = call.progress();
         while (true) {
-            OperationOutcome outcome = groupService.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
+            OperationOutcome outcome =
+                    groupService.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
             if (outcome.rejection() == ErrorCode.CONSUMER_NOT_FOUND) {
                 break;
             }

@@ -178,7 +178,11 @@ final class RespXInfoCommand {
     }
 
     private void writePending(
-            RespReplyEncoder reply, SharedConsumerGroup group, @Nullable GroupConsumer consumer, long pendingCount, long count) {
+            RespReplyEncoder reply,
+            SharedConsumerGroup group,
+            @Nullable GroupConsumer consumer,
+            long pendingCount,
+            long count) {
         int shown = (int) Math.min(pendingCount, count);
         reply.array(shown);
         if (shown == 0) {
@@ -235,7 +239,10 @@ final class RespXInfoCommand {
                 reply.bulk(consumer.name());
                 writeField(reply, "pending", consumer.pending());
                 writeField(reply, "idle", Math.max(0, now - consumer.seenMillis()));
-                writeField(reply, "inactive", consumer.activeMillis() == 0 ? -1 : Math.max(0, now - consumer.activeMillis()));
+                writeField(
+                        reply,
+                        "inactive",
+                        consumer.activeMillis() == 0 ? -1 : Math.max(0, now - consumer.activeMillis()));
             }
         } finally {
             reader.close();

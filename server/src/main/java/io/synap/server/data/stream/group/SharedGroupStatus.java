@@ -41,8 +41,8 @@ record SharedGroupStatus(
             if (consumers.size() == CONSUMERS_MAX) {
                 break;
             }
-            consumers.add(
-                    new Consumer(RoomIdentity.text(consumer.name()), consumer.pending(), access.toWall(consumer.seenMillis())));
+            consumers.add(new Consumer(
+                    RoomIdentity.text(consumer.name()), consumer.pending(), access.toWall(consumer.seenMillis())));
         }
         return new SharedGroupStatus(
                 RoomIdentity.text(group.name()),

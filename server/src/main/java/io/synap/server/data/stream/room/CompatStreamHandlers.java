@@ -48,7 +48,9 @@ final class CompatStreamHandlers {
                 .add(StreamDescriptors.STATS, this::stats)
                 .add(StreamDescriptors.LIST, this::list)
                 .add(StreamDescriptors.DELETE, this::delete)
-                .add(StreamDescriptors.SUBSCRIBE, call -> call.subscriberSession().subscribe(call, source.standard()))
+                .add(
+                        StreamDescriptors.SUBSCRIBE,
+                        call -> call.subscriberSession().subscribe(call, source.standard()))
                 .add(StreamDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::leave);
     }
 
@@ -71,7 +73,8 @@ final class CompatStreamHandlers {
     }
 
     private void publish(CommandCall call) {
-        OperationOutcome outcome = appender.appendOne(adapter.selectRoomToPublish(call, _ -> false), true, call.traceparent());
+        OperationOutcome outcome =
+                appender.appendOne(adapter.selectRoomToPublish(call, _ -> false), true, call.traceparent());
         RoomIdentity identity = new RoomIdentity(roomName(), outcome.version());
         ResultEncoder out = call.out().beginObject();
         appender.writeIds(out, identity, outcome, 0);

@@ -130,7 +130,8 @@ final class RespCompatStreamCommands {
             }
             batch.begin(reader.access().openShard().streams(), countMax, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
-                long end = room.readOutlines(from, room.nextOffset() - 1, countMax, READ_BYTES_MAX, ShardAccessor.noSink());
+                long end = room.readOutlines(
+                        from, room.nextOffset() - 1, countMax, READ_BYTES_MAX, ShardAccessor.noSink());
                 reader.access()
                         .historyReader()
                         .readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, countMax, batch);

@@ -40,7 +40,8 @@ public final class StreamHandlerRegistry {
     /** Lists rooms across all shard groups of a cluster. */
     public static final ScatterGatherListing ROOMS = new ScatterGatherListing(
             "list rooms",
-            (shard, after, countMax) -> ScatterGatherListing.first(shard.streams().after(after), StreamRoom::name, countMax),
+            (shard, after, countMax) ->
+                    ScatterGatherListing.first(shard.streams().after(after), StreamRoom::name, countMax),
             ScatterGatherListing.Description.NONE);
 
     private final RoomSubscriptionSource source;
@@ -72,7 +73,9 @@ public final class StreamHandlerRegistry {
         RoomAdminHandlers rooms = new RoomAdminHandlers(adapter);
         StreamEventHandlers events = new StreamEventHandlers(adapter, appender, correlationSearch);
         TopicSubscriptionSource partitions = new TopicSubscriptionSource(source, topics);
-        registry.add(TopicDescriptors.TOPIC_SUBSCRIBE, call -> call.subscriberSession().subscribe(call, partitions))
+        registry.add(
+                        TopicDescriptors.TOPIC_SUBSCRIBE,
+                        call -> call.subscriberSession().subscribe(call, partitions))
                 .add(TopicDescriptors.TOPIC_UNSUBSCRIBE, UnsubscribeHandlers::leave);
         new CompatStreamHandlers(adapter, appender, source, subscriptionContext.subscriberCounts()).register(registry);
         rooms.register(registry);

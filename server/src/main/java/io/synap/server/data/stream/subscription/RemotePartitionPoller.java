@@ -114,7 +114,8 @@ final class RemotePartitionPoller {
         }
         var _ = response.whenCompleteAsync(
                 (results, failure) -> {
-                    reads.values().forEach(readers -> readers.forEach(subscription -> subscription.readInFlight = false));
+                    reads.values()
+                            .forEach(readers -> readers.forEach(subscription -> subscription.readInFlight = false));
                     boolean progressed = false;
                     try {
                         if (failure == null) {
@@ -151,7 +152,8 @@ final class RemotePartitionPoller {
     /** Returns whether the subscriptions can have more to read. */
     private boolean deliver(Read read, Result result, List<RemotePartitionSubscription> readers) throws IOException {
         switch (result) {
-            case RemotePartitionReader.Opened opened -> readers.forEach(subscription -> subscription.onOpened(opened.start()));
+            case RemotePartitionReader.Opened opened ->
+                readers.forEach(subscription -> subscription.onOpened(opened.start()));
             case RemotePartitionReader.Failed failed -> fail(readers, failed.reason());
             case RemotePartitionReader.Fetched fetched -> {
                 long epoch = ((RemotePartitionReader.Fetch) read).epoch();
@@ -173,8 +175,9 @@ final class RemotePartitionPoller {
     }
 
     private void scheduleNextPoll(EventExecutor loop, int group, boolean progressed) {
-        long millis =
-                progressed ? 0 : Math.clamp(2 * backoffMillisByGroup.getOrDefault(group, 0L), BACKOFF_MILLIS_MIN, BACKOFF_MILLIS_MAX);
+        long millis = progressed
+                ? 0
+                : Math.clamp(2 * backoffMillisByGroup.getOrDefault(group, 0L), BACKOFF_MILLIS_MIN, BACKOFF_MILLIS_MAX);
         backoffMillisByGroup.put(group, millis);
         Runnable next = () -> {
             busyGroups.remove(group);

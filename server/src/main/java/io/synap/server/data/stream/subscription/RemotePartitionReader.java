@@ -135,7 +135,8 @@ public final class RemotePartitionReader {
         DataInputStream body = new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.readBytes(in)));
         return switch (read) {
             case Open open ->
-                new Opened(new ResolvedStart(identity(open.room(), body.readLong()), body.readLong(), body.readBoolean()));
+                new Opened(
+                        new ResolvedStart(identity(open.room(), body.readLong()), body.readLong(), body.readBoolean()));
             case Fetch ignored -> new Fetched(body);
         };
     }

@@ -62,7 +62,10 @@ final class RoomSliceReader {
             long end = lockedRoom.nextOffset();
             long following = countMax == 0
                     ? from
-                    : streamService.access().historyReader().readSlice(lockedRoom, false, from, end - 1, countMax, SLICE_BYTES, batch);
+                    : streamService
+                            .access()
+                            .historyReader()
+                            .readSlice(lockedRoom, false, from, end - 1, countMax, SLICE_BYTES, batch);
             hasMore = following >= 0 && countMax > 0;
             next = hasMore ? following : end;
             return true;

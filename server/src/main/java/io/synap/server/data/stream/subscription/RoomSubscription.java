@@ -53,7 +53,11 @@ final class RoomSubscription implements SubscriptionHandle {
     private boolean closed;
 
     RoomSubscription(
-            RoomFanOut fanOut, SubscriptionSink sink, RoomSubscriberCounts subscriberCounts, Options options, long nextOffset) {
+            RoomFanOut fanOut,
+            SubscriptionSink sink,
+            RoomSubscriberCounts subscriberCounts,
+            Options options,
+            long nextOffset) {
         this.fanOut = fanOut;
         this.sink = sink;
         this.subscriberCounts = subscriberCounts;

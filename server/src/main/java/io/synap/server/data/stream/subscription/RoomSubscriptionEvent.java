@@ -17,7 +17,12 @@ final class RoomSubscriptionEvent extends SubscriptionEvent {
     private final Data form;
 
     RoomSubscriptionEvent(
-            RoomSliceReader reader, long sliceGeneration, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
+            RoomSliceReader reader,
+            long sliceGeneration,
+            RoomIdentity room,
+            StreamEventCopyBuffer batch,
+            int index,
+            Data form) {
         super("event", RoomCursor.text(room.epoch(), batch.offset(index)));
         this.reader = reader;
         this.sliceGeneration = sliceGeneration;

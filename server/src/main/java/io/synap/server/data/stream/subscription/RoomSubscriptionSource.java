@@ -91,8 +91,8 @@ public final class RoomSubscriptionSource {
     private SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy policy = adapter.selectRoomToRead(call);
         RequestParameters arguments = call.arguments();
-        SubscriptionStartPosition start =
-                start(policy, SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access()));
+        SubscriptionStartPosition start = start(
+                policy, SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access()));
         PresenceOptions presenceOptions = presenceOptions(call, PresenceJoinRequest.find(call), policy);
         Bytes name = Bytes.of(adapter.room.toArray());
         if (arguments.flag(StreamDescriptors.CREATE) && !adapter.exists()) {
@@ -108,8 +108,7 @@ public final class RoomSubscriptionSource {
             var _ = adapter.configure(Mode.EITHER, context.newRooms().apply(name));
         } catch (SynapException e) {
             throw e.code() == ErrorCode.READ_ONLY
-                    ? new LeaderRequiredException(
-                            e, link -> link.send(MemberLink.Kind.CREATE_ROOM, name.toArray()))
+                    ? new LeaderRequiredException(e, link -> link.send(MemberLink.Kind.CREATE_ROOM, name.toArray()))
                     : e;
         }
     }
@@ -180,7 +179,8 @@ public final class RoomSubscriptionSource {
         @Nullable
         PresenceSubscription presenceEvents = presenceOptions == null
                 ? null
-                : PresenceSubscription.open(presence, name, presenceOptions.joinRequest(), presenceOptions.watches(), sink);
+                : PresenceSubscription.open(
+                        presence, name, presenceOptions.joinRequest(), presenceOptions.watches(), sink);
         boolean succeeded = false;
         try {
             RoomFanOut fanOut = fanOuts.getOrCreate(name, resolved.label(), sink.loop());

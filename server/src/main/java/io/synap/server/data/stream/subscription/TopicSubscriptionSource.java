@@ -64,7 +64,11 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
                         ? new SubscriptionStartPosition(RoomCursor.parse(cursors.text(number)), null)
                         : start;
                 Bytes room = TopicService.room(topic.name(), partition);
-                subscription.add(partition, usesPolling ? poller().open(room, partitionStart, subscription) : rooms.openPart(room, partitionStart, subscription));
+                subscription.add(
+                        partition,
+                        usesPolling
+                                ? poller().open(room, partitionStart, subscription)
+                                : rooms.openPart(room, partitionStart, subscription));
             }
             open = true;
             return subscription;

@@ -39,7 +39,8 @@ final class ExclusiveGroupHandlers {
     private final RandomGenerator random;
 
     /** @param random generates the ids of members */
-    ExclusiveGroupHandlers(TopicArgumentReader argumentReader, SharedTopicClient sharedTopicClient, RandomGenerator random) {
+    ExclusiveGroupHandlers(
+            TopicArgumentReader argumentReader, SharedTopicClient sharedTopicClient, RandomGenerator random) {
         this.argumentReader = argumentReader;
         this.sharedTopicClient = sharedTopicClient;
         this.groups = argumentReader.topicService().groups();
@@ -92,7 +93,8 @@ final class ExclusiveGroupHandlers {
             sharedTopicClient.shareFor(group, source);
         }
         argumentReader.ensureLogCapacity(0);
-        groups.create(group, isRoomGroup ? Source.ROOM : Source.TOPIC, source, partitions, strategy, sessionTimeoutMillis);
+        groups.create(
+                group, isRoomGroup ? Source.ROOM : Source.TOPIC, source, partitions, strategy, sessionTimeoutMillis);
         ExclusiveGroupState state = groups.get(group);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("group_id").text(TopicArgumentReader.displayName(group));
@@ -132,8 +134,8 @@ final class ExclusiveGroupHandlers {
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicListScatterGather.names(call, "groups", names, cursor);
         if (access.groups().servesAll()) {
-            List<Bytes> names =
-                    groups.names(after, argumentReader.listMax(), call.accessFilter().filter());
+            List<Bytes> names = groups.names(
+                    after, argumentReader.listMax(), call.accessFilter().filter());
             reply.accept(names, TopicArgumentReader.cursorAfter(names, argumentReader.listMax()));
         } else {
             TopicListScatterGather.GROUPS.respondWithNames(call, access, after, argumentReader.listMax(), reply);
@@ -203,7 +205,10 @@ final class ExclusiveGroupHandlers {
         argumentReader.ensureLogCapacity(0);
         groups.leave(group, member);
         call.out().beginObject().name("success").flag(true);
-        call.out().name("member_id").text(TopicArgumentReader.displayName(member)).endObject();
+        call.out()
+                .name("member_id")
+                .text(TopicArgumentReader.displayName(member))
+                .endObject();
     }
 
     private void heartbeat(CommandCall call) {
@@ -278,8 +283,9 @@ final class ExclusiveGroupHandlers {
     private void reset(CommandCall call) {
         Bytes name = group(call);
         JsonObjectReader fields = call.payload();
-        List<PartitionOffset> offsets =
-                fields.has(TopicDescriptors.TO) ? resolveResetOffsets(groups.get(name), fields) : argumentReader.offsets(fields);
+        List<PartitionOffset> offsets = fields.has(TopicDescriptors.TO)
+                ? resolveResetOffsets(groups.get(name), fields)
+                : argumentReader.offsets(fields);
         argumentReader.ensureLogCapacity(offsets.size());
         long generation = groups.reset(name, offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);

@@ -77,12 +77,15 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
         if (!reads(existing, room)) {
             throw new SynapException(
                     ErrorCode.GROUP_EXISTS,
-                    "an exclusive group of that name reads another topic or room; the names of exclusive groups are unique in the server");
+                    "an exclusive group of that name reads another topic or room; the names of exclusive groups are"
+                            + " unique in the server");
         }
         long sessionTimeoutMillis = existing.sessionTimeoutMillis();
         boolean sameStrategy = !fields.has(SharedGroupDescriptors.STRATEGY)
                 || ExclusiveGroupHandlers.strategy(fields) == existing.strategy();
-        if (!sameStrategy || TopicArgumentReader.millis(fields, "session_timeout", sessionTimeoutMillis) != sessionTimeoutMillis) {
+        if (!sameStrategy
+                || TopicArgumentReader.millis(fields, "session_timeout", sessionTimeoutMillis)
+                        != sessionTimeoutMillis) {
             throw new SynapException(ErrorCode.GROUP_EXISTS, "the group has other settings, which cannot be changed");
         }
     }

@@ -27,7 +27,8 @@ final class TopicAdminHandlers {
     private final TopicEventHandlers events;
     private final SharedTopicClient sharedTopicClient;
 
-    TopicAdminHandlers(TopicArgumentReader argumentReader, TopicEventHandlers events, SharedTopicClient sharedTopicClient) {
+    TopicAdminHandlers(
+            TopicArgumentReader argumentReader, TopicEventHandlers events, SharedTopicClient sharedTopicClient) {
         this.sharedTopicClient = sharedTopicClient;
         this.argumentReader = argumentReader;
         this.events = events;
@@ -90,11 +91,12 @@ final class TopicAdminHandlers {
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicListScatterGather.names(call, "topics", names, cursor);
         if (topicService.access().groups().servesAll()) {
-            List<Bytes> names =
-                    topicService.topicNames(after, argumentReader.listMax(), call.accessFilter().filter());
+            List<Bytes> names = topicService.topicNames(
+                    after, argumentReader.listMax(), call.accessFilter().filter());
             reply.accept(names, TopicArgumentReader.cursorAfter(names, argumentReader.listMax()));
         } else {
-            TopicListScatterGather.TOPICS.respondWithNames(call, topicService.access(), after, argumentReader.listMax(), reply);
+            TopicListScatterGather.TOPICS.respondWithNames(
+                    call, topicService.access(), after, argumentReader.listMax(), reply);
         }
     }
 
@@ -105,7 +107,8 @@ final class TopicAdminHandlers {
             TopicListScatterGather.TOPICS.respondWithPage(call, topicService.access(), after, limit);
             return;
         }
-        List<Bytes> names = topicService.topicNames(after, limit, call.accessFilter().filter());
+        List<Bytes> names =
+                topicService.topicNames(after, limit, call.accessFilter().filter());
         ResultEncoder out = ListPagination.begin(call);
         for (Bytes name : names) {
             TopicState topic = topicService.findTopicByName(name);

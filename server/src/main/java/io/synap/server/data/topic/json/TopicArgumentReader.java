@@ -135,8 +135,8 @@ final class TopicArgumentReader {
         if (fields.has(StreamDescriptors.PARTITION_ID) || fields.has(StreamDescriptors.OFFSET)) {
             throw JsonObjectReader.invalid("'offsets' excludes 'partition_id' and 'offset'");
         }
-        JsonNode array =
-                fields.array(SharedGroupDescriptors.OFFSETS, topicService.limits().partitionsMax());
+        JsonNode array = fields.array(
+                SharedGroupDescriptors.OFFSETS, topicService.limits().partitionsMax());
         List<PartitionOffset> offsets = new ArrayList<>(array.size());
         for (JsonNode element : array) {
             offsets.add(offset(fields.element(SharedGroupDescriptors.OFFSETS, element)));

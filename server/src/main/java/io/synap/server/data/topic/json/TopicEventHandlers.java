@@ -72,7 +72,8 @@ final class TopicEventHandlers {
         String traceparent = call.traceparent();
         byPartition.forEach((partition, partitionEvents) -> {
             var room = TopicService.room(topic.name(), partition);
-            var _ = topicService.addAppend(room, codec.encode(room.toArray(), partitionEvents, compatibleApi, traceparent));
+            var _ = topicService.addAppend(
+                    room, codec.encode(room.toArray(), partitionEvents, compatibleApi, traceparent));
         });
         if (!topicService.access().hasLogSpace(topicService.publishBytes())) {
             throw new WalFullException();
@@ -113,7 +114,8 @@ final class TopicEventHandlers {
         int keylessPartition = KEYLESS;
         for (int i = 0; i < partitions.length; i++) {
             if (partitions[i] == KEYLESS) {
-                keylessPartition = keylessPartition == KEYLESS ? nextPartition(call, topic, fixedPartition) : keylessPartition;
+                keylessPartition =
+                        keylessPartition == KEYLESS ? nextPartition(call, topic, fixedPartition) : keylessPartition;
                 partitions[i] = keylessPartition;
             }
         }
@@ -211,6 +213,8 @@ final class TopicEventHandlers {
         // Throws if the topic does not have this partition.
         var _ = topicService.partition(topic, partition);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
-        codec.page(call, new PartitionEventCodec.Partition(TopicArgumentReader.displayName(topic.name()), partition, room));
+        codec.page(
+                call,
+                new PartitionEventCodec.Partition(TopicArgumentReader.displayName(topic.name()), partition, room));
     }
 }

@@ -26,8 +26,8 @@ public final class TopicHandlerRegistry {
             RandomGenerator random,
             CommandRegistry registry) {
         TopicArgumentReader argumentReader = new TopicArgumentReader(topicService, limits.listMax());
-        TopicAdminHandlers topics =
-                new TopicAdminHandlers(argumentReader, new TopicEventHandlers(argumentReader, events, random.nextInt()), sharedTopicClient);
+        TopicAdminHandlers topics = new TopicAdminHandlers(
+                argumentReader, new TopicEventHandlers(argumentReader, events, random.nextInt()), sharedTopicClient);
         ExclusiveGroupHandlers groups = new ExclusiveGroupHandlers(argumentReader, sharedTopicClient, random);
         roomGroups = new RoomExclusiveGroupHandlers(argumentReader);
         topics.register(registry);

@@ -84,7 +84,9 @@ final class JsonScanner {
             throw new IllegalStateException("the response has no array where its descriptor declares one");
         }
         List<Span> elements = new ArrayList<>();
-        for (int index = start + 1; json[index] != ']'; index = next(elements.getLast().end())) {
+        for (int index = start + 1;
+                json[index] != ']';
+                index = next(elements.getLast().end())) {
             elements.add(new Span(index, valueEnd(index)));
         }
         return elements;

@@ -98,7 +98,8 @@ final class ListMapping {
         if (!query.acceptsFilters() || !query.names().contains(declared.name())) {
             filterableTimes.put(time, time);
             filterableTimes.put(TimeFilter.synonymOf(time), time);
-            if (declared.spelling() instanceof Spelling.Translated translated && translated.declared() == Spelling.Format.SAME) {
+            if (declared.spelling() instanceof Spelling.Translated translated
+                    && translated.declared() == Spelling.Format.SAME) {
                 filterableTimes.put(declared.name(), time);
             }
         }

@@ -60,7 +60,8 @@ final class ResponseShape {
         for (Field field : fields.fields()) {
             ResponseShape inner = of(field.type());
             if (field.spelling() instanceof Spelling.Translated translated) {
-                members.add(new Translated(utf8(field.name()), utf8(",\"" + translated.name() + "\":"), translated.declared()));
+                members.add(new Translated(
+                        utf8(field.name()), utf8(",\"" + translated.name() + "\":"), translated.declared()));
             } else if (inner != null) {
                 members.add(new Nested(utf8(field.name()), inner));
             }

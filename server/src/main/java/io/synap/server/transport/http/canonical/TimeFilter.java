@@ -15,7 +15,14 @@ record TimeFilter(String member, IntPredicate operator, long boundMillis) {
     static final String MILLIS_SUFFIX = "_ms";
 
     private static final Map<String, IntPredicate> OPERATORS = Map.of(
-            "gt", comparison -> comparison > 0, "gte", comparison -> comparison >= 0, "lt", comparison -> comparison < 0, "lte", comparison -> comparison <= 0);
+            "gt",
+            comparison -> comparison > 0,
+            "gte",
+            comparison -> comparison >= 0,
+            "lt",
+            comparison -> comparison < 0,
+            "lte",
+            comparison -> comparison <= 0);
 
     /** Returns the alias that a filter may use for a timestamp: {@code created_at} for {@code created_ms}. */
     static String synonymOf(String time) {

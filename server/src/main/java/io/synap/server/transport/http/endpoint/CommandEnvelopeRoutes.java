@@ -56,8 +56,8 @@ public final class CommandEnvelopeRoutes {
             exchange.durability = durability;
         }
         CommandEnvelope.begin(exchange.out(), requestId);
-        EnvelopeCall call =
-                new EnvelopeCall(exchange, requestId, clientRequestId != null, JsonObjectReader.tracked(envelope.get("payload")));
+        EnvelopeCall call = new EnvelopeCall(
+                exchange, requestId, clientRequestId != null, JsonObjectReader.tracked(envelope.get("payload")));
         commands.execute(exchange, name, session, call);
         if (!call.deferred) {
             call.end();
@@ -72,7 +72,8 @@ public final class CommandEnvelopeRoutes {
         private boolean deferred;
 
         /** @param hasClientRequestId whether the client has chosen the request id */
-        EnvelopeCall(HttpServerExchange exchange, String requestId, boolean hasClientRequestId, JsonObjectReader payload) {
+        EnvelopeCall(
+                HttpServerExchange exchange, String requestId, boolean hasClientRequestId, JsonObjectReader payload) {
             super(exchange, 0);
             this.requestId = requestId;
             this.hasClientRequestId = hasClientRequestId;

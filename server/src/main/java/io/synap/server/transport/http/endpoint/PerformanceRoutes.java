@@ -37,7 +37,8 @@ public final class PerformanceRoutes {
         boolean mayRead = AccessControl.isPermitted(CommandCatalogue.get("server.metrics"), exchange.identity());
         exchange.await(
                 monitor.health(),
-                result -> exchange.out().any(mayRead ? result : Map.of("status", Objects.requireNonNull(result.get("status")))));
+                result -> exchange.out()
+                        .any(mayRead ? result : Map.of("status", Objects.requireNonNull(result.get("status")))));
     }
 
     private void report(HttpServerExchange exchange) {

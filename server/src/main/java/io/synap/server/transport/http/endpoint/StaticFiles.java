@@ -106,7 +106,9 @@ public final class StaticFiles {
                 cache.remove(name, content);
             }
         });
-        exchange.await(content, found -> found.respond(exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
+        exchange.await(
+                content,
+                found -> found.respond(exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
     }
 
     private StaticResponseBody read(String name, String type) {

@@ -124,7 +124,9 @@ public final class SystemRoutes {
         JsonResultEncoder out = beginSuccess(exchange, name);
         out.name("message").text("started; completion is published to the room");
         out.name("request_id").text(requesterWithId.requestId());
-        out.name("room").text(OperationRequester.requestRoom(requesterWithId.requestId())).endObject();
+        out.name("room")
+                .text(OperationRequester.requestRoom(requesterWithId.requestId()))
+                .endObject();
     }
 
     /** Begins a success response, with the name of the created resource if there is one. */

@@ -75,7 +75,9 @@ public final class CorsOriginGuard {
         }
         String host = hosts.isEmpty() ? null : hosts.getFirst();
         String requestedHost = sender == null || sender.host() == null ? host : sender.host();
-        if (!isAllowedHost(host) || (sender != null && !isAllowedHost(requestedHost)) || !isAllowedTarget(request.uri())) {
+        if (!isAllowedHost(host)
+                || (sender != null && !isAllowedHost(requestedHost))
+                || !isAllowedTarget(request.uri())) {
             throw new SynapException(
                     ErrorCode.ORIGIN_REFUSED,
                     "the server answers only to the names of loopback, such as localhost, and to those of"

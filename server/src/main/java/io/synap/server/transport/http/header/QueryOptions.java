@@ -26,8 +26,8 @@ public final class QueryOptions {
     public QueryOptions(FieldSchema query, FieldSchema request, boolean isJson) {
         this.request = request;
         FieldSchema body = isJson ? request : FieldSchema.NONE;
-        FieldSchema bodyFields =
-                body.without(field -> query.accepts(field.name()) || DurabilityRequirement.NAMES.contains(field.name()));
+        FieldSchema bodyFields = body.without(
+                field -> query.accepts(field.name()) || DurabilityRequirement.NAMES.contains(field.name()));
         options = FieldSchema.of(
                 bodyFields.fields().stream().filter(QueryOptions::isOption).toArray(Field[]::new));
         bodyOnly = bodyFields.without(QueryOptions::isOption);

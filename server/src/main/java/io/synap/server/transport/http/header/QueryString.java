@@ -92,8 +92,8 @@ public final class QueryString implements RequestParameters {
     public void check(FieldSchema schema) {
         for (String name : values.keySet()) {
             if (!schema.accepts(name) && !DurabilityRequirement.NAMES.contains(name) && !name.equals(STALE)) {
-                throw JsonObjectReader.invalid(
-                        "unknown query parameter '" + JsonObjectReader.shorten(name) + "'; known are " + schema.names());
+                throw JsonObjectReader.invalid("unknown query parameter '" + JsonObjectReader.shorten(name)
+                        + "'; known are " + schema.names());
             }
         }
     }

@@ -32,7 +32,10 @@ public final class RequestHeaderReader {
     /** Returns the {@code traceparent} header; null if it is absent or repeated. */
     public static @Nullable String traceparent(HttpServerRequest request) {
         String value = request.getHeader(HeaderNames.TRACEPARENT);
-        return value == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : value;
+        return value == null
+                        || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1
+                ? null
+                : value;
     }
 
     /** The elements of a comma-separated header, from all its occurrences. */

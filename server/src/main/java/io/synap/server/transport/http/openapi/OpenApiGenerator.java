@@ -75,9 +75,13 @@ final class OpenApiGenerator {
         Set<String> usedTags = new HashSet<>();
         examplesByRoute(edition, routes, examples).forEach((route, routeExamples) -> {
             List<OpenApiExample> shown = routeExamples.isEmpty()
-                    ? examples.stream().filter(example -> example.hasAlias(route)).toList()
+                    ? examples.stream()
+                            .filter(example -> example.hasAlias(route))
+                            .toList()
                     : routeExamples;
-            String tag = routeExamples.isEmpty() ? OTHER_PATHS : routeExamples.getFirst().tag();
+            String tag = routeExamples.isEmpty()
+                    ? OTHER_PATHS
+                    : routeExamples.getFirst().tag();
             usedTags.add(tag);
             paths.withObjectProperty(route.template())
                     .set(

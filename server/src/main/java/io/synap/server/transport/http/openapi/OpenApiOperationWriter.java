@@ -66,7 +66,9 @@ final class OpenApiOperationWriter {
         } else if (!command.isForEveryone()) {
             String permission = command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
             String unknownParametersNote = route.query().accepts("unknown") ? "It ignores unknown parameters. " : "";
-            operation.put("description", (hasFilters() ? FILTERS : unknownParametersNote) + "Permission: `" + permission + "`.");
+            operation.put(
+                    "description",
+                    (hasFilters() ? FILTERS : unknownParametersNote) + "Permission: `" + permission + "`.");
         }
         if (!needsLogin() && !command.name().equals("server.call")) {
             operation.putArray("security");
@@ -179,7 +181,8 @@ final class OpenApiOperationWriter {
             content.forEachEntry((media, mediaEntry) -> {
                 if (!mediaEntry.has("schema")) {
                     JsonType type = new Content(media, "").isJson() ? JsonType.ANY : JsonType.STRING;
-                    ((ObjectNode) mediaEntry).set("schema", schemas.body(FieldSchema.ofValue(type, "The content."), true));
+                    ((ObjectNode) mediaEntry)
+                            .set("schema", schemas.body(FieldSchema.ofValue(type, "The content."), true));
                 }
             });
         }

@@ -93,7 +93,8 @@ final class OpenApiSchemaBuilder {
                     .set("type", namedSchemas.arrayNode().add(first.kind()).add("null"));
         }
         boolean hasCollection = alternatives.stream()
-                .anyMatch(alternative -> alternative instanceof JsonType.ArrayOf || alternative instanceof JsonType.MapOf);
+                .anyMatch(alternative ->
+                        alternative instanceof JsonType.ArrayOf || alternative instanceof JsonType.MapOf);
         if (edition == OpenApiEdition.CANONICAL && hasCollection) {
             // For a union with a collection, OpenAPI Generator writes Java that does not compile.
             return ofKind(JsonType.ANY);

@@ -13,6 +13,7 @@ public final class CaseInsensitiveNameTable<T> {
     private static final long ONES = 0x0101_0101_0101_0101L;
     /** The keys of an open-addressing hash table. Each slot has three longs, which hold the name in upper case. */
     private final long[] words = new long[SLOTS * 3];
+
     private final @Nullable Object[] values = new @Nullable Object[SLOTS];
     private int count;
 

@@ -198,7 +198,9 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         }
         boolean closed = markPartCount < parts.size();
         return markAddress
-                - (closed ? DirectBufferAddresses.of(((ReplyPart.Text) parts.get(markPartCount)).buffer()) : segmentStart);
+                - (closed
+                        ? DirectBufferAddresses.of(((ReplyPart.Text) parts.get(markPartCount)).buffer())
+                        : segmentStart);
     }
 
     /** Copies the {@link #bytesSinceMark}. */
@@ -211,8 +213,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
                 case ReplyPart.Text text ->
                     RawMemory.copy(DirectBufferAddresses.of(text.buffer()) + skipped, to, text.bytes() - skipped);
                 case ReplyPart.LargeRange range -> range.value().copy(range.from(), range.length(), to);
-                case ReplyPart.Streamed _ ->
-                    throw new IllegalStateException("a streamed reply cannot be copied");
+                case ReplyPart.Streamed _ -> throw new IllegalStateException("a streamed reply cannot be copied");
             }
             to += part.bytes() - skipped;
             skipped = 0;

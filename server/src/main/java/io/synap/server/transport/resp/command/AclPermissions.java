@@ -36,6 +36,7 @@ record AclPermissions(
 
     /** The permissions of {@code @read} and {@code @write} together. */
     static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
+
     static final List<PermissionDomain> KEY_DOMAINS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);
 
@@ -108,9 +109,10 @@ record AclPermissions(
             }
         }
         Set<Permission> dataPermissions = Set.copyOf(commands);
-        keys.replaceAll(keyPattern -> keyPattern.modes().equals(dataPermissions) && !keyRules.contains(keyPattern.toString())
-                ? new KeyPattern(keyPattern.pattern(), DATA)
-                : keyPattern);
+        keys.replaceAll(
+                keyPattern -> keyPattern.modes().equals(dataPermissions) && !keyRules.contains(keyPattern.toString())
+                        ? new KeyPattern(keyPattern.pattern(), DATA)
+                        : keyPattern);
         if (remaining.removeIf(grant -> grantsAdmin(grant, "admin") || grantsAdmin(grant, "admin:*"))) {
             commands.add(Permission.ADMIN);
         }

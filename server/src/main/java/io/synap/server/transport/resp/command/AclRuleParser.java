@@ -143,7 +143,8 @@ final class AclRuleParser {
         otherGrants.replaceAll(grant -> {
             Set<Permission> remaining = new HashSet<>(
                     grant.permissions().contains(Permission.ADMIN) ? AclPermissions.DATA : grant.permissions());
-            remaining.removeIf(permission -> category.contains(permission == Permission.INSPECT ? Permission.READ : permission));
+            remaining.removeIf(
+                    permission -> category.contains(permission == Permission.INSPECT ? Permission.READ : permission));
             return new PermissionGrant(grant.resource(), remaining);
         });
         otherGrants.removeIf(grant -> grant.permissions().isEmpty());
@@ -279,14 +280,17 @@ final class AclRuleParser {
                     addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
         }
         AclPermissions permissions = permissions();
-        if (addsPatterns && permissions.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
+        if (addsPatterns
+                && permissions.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
             throw RespCommandContext.error(
                     "keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
         }
-        if (usesModes && !ambiguousPatterns.isEmpty() && !current.commands().containsAll(permissions.allowed(AclPermissions.DATA))) {
-            throw RespCommandContext.error(
-                    "the added category would apply to ~" + ambiguousPatterns.iterator().next()
-                            + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");
+        if (usesModes
+                && !ambiguousPatterns.isEmpty()
+                && !current.commands().containsAll(permissions.allowed(AclPermissions.DATA))) {
+            throw RespCommandContext.error("the added category would apply to ~"
+                    + ambiguousPatterns.iterator().next()
+                    + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");
         }
         boolean needsNames = addsCategory && !commands.isEmpty() && !commands.contains(Permission.ADMIN);
         if (needsNames
@@ -299,7 +303,8 @@ final class AclRuleParser {
     }
 
     private AclPermissions permissions() {
-        return new AclPermissions(commands, List.copyOf(keys.values()), List.copyOf(channels), otherGrants, deniesDangerous);
+        return new AclPermissions(
+                commands, List.copyOf(keys.values()), List.copyOf(channels), otherGrants, deniesDangerous);
     }
 
     private List<String> keyRules() {
@@ -314,8 +319,9 @@ final class AclRuleParser {
      * their grants.
      */
     User applyTo(User user) {
-        User changed =
-                changesPermissions ? user.withPermissions(List.of(), permissions().grants()).withKeyRules(keyRules()) : user;
+        User changed = changesPermissions
+                ? user.withPermissions(List.of(), permissions().grants()).withKeyRules(keyRules())
+                : user;
         Boolean newEnabled = enabled;
         changed = newEnabled == null ? changed : changed.withEnabled(newEnabled);
         boolean removesPassword = resetsPassword || removedPassword().isPresent();

@@ -194,7 +194,11 @@ final class RespAclCommands {
     }
 
     private void describe(
-            RespReplyEncoder reply, boolean enabled, boolean hasPassword, AclPermissions permissions, List<String> roles) {
+            RespReplyEncoder reply,
+            boolean enabled,
+            boolean hasPassword,
+            AclPermissions permissions,
+            List<String> roles) {
         reply.map(8);
         reply.bulk("flags");
         List<String> flags = new ArrayList<>(List.of(enabled ? "on" : "off"));
@@ -286,7 +290,10 @@ final class RespAclCommands {
                 replyOnCompletion.accept(reply, result);
             } else {
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-                reply.error(cause instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL));
+                reply.error(
+                        cause instanceof SynapException synapException
+                                ? synapException
+                                : new SynapException(ErrorCode.INTERNAL));
             }
         }));
     }

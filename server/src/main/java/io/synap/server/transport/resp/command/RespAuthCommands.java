@@ -119,7 +119,8 @@ final class RespAuthCommands {
      * Applies a successful login. It takes no {@link RespCommandContext}, because the shared context may serve another
      * connection by the time the password is verified.
      */
-    private static void completeLogin(RespConnection connection, ClientIdentity identity, String user, String password) {
+    private static void completeLogin(
+            RespConnection connection, ClientIdentity identity, String user, String password) {
         connection.loop().changeIdentity(connection, identity);
         if (connection.loop().node().leadership() != null) {
             connection.client().login(user, password);
@@ -129,7 +130,9 @@ final class RespAuthCommands {
     /** The error of a failed login. Wrong credentials are noted for ACL LOG. */
     private static SynapException loginError(RespConnection connection, String user, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        SynapException error = cause instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL);
+        SynapException error = cause instanceof SynapException synapException
+                ? synapException
+                : new SynapException(ErrorCode.INTERNAL);
         if (error.code() == ErrorCode.WRONG_CREDENTIALS) {
             connection.loop().shared().aclLog().loginFailed(connection, user);
         }

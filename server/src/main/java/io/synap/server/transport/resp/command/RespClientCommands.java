@@ -176,11 +176,14 @@ final class RespClientCommands {
             throw RespCommandContext.syntaxError();
         }
         StringBuilder text = new StringBuilder();
-        List<RespConnection> connections = new ArrayList<>(shared.connectionRegistry().all());
-        connections.sort(Comparator.comparingLong(candidate -> candidate.client().id()));
+        List<RespConnection> connections =
+                new ArrayList<>(shared.connectionRegistry().all());
+        connections.sort(
+                Comparator.comparingLong(candidate -> candidate.client().id()));
         for (RespConnection candidate : connections) {
             if (filter.test(candidate.client())) {
-                text.append(RespClientListEntry.describe(candidate, call.access().now()))
+                text.append(RespClientListEntry.describe(
+                                candidate, call.access().now()))
                         .append('\n');
             }
         }
@@ -245,7 +248,8 @@ final class RespClientCommands {
      * them.
      */
     private int killOnOtherTransports(RespCommandContext call) {
-        Predicate<ClientRegistry.Client> matches = candidate -> shared.connectionRegistry().byId(candidate.id()) == null;
+        Predicate<ClientRegistry.Client> matches =
+                candidate -> shared.connectionRegistry().byId(candidate.id()) == null;
         for (int i = 2; i < call.count(); i += 2) {
             String value = call.text(i + 1);
             if (call.is(i, "ID")) {
@@ -300,7 +304,10 @@ final class RespClientCommands {
         }
         if (found != null) {
             close(call, found);
-        } else if (shared.node().clients().disconnect(candidate -> candidate.address().equals(address)) == 0) {
+        } else if (shared.node()
+                        .clients()
+                        .disconnect(candidate -> candidate.address().equals(address))
+                == 0) {
             throw RespCommandContext.error("No such client");
         }
         call.reply().ok();

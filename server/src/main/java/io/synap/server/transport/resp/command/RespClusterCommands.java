@@ -126,7 +126,8 @@ final class RespClusterCommands {
         Server leader = leaderTracker.leader();
         Stream<Server> ownMembers = leader == null
                 ? Stream.of()
-                : Stream.concat(Stream.of(leader), leaderTracker.servers().stream().filter(member -> !member.equals(leader)));
+                : Stream.concat(
+                        Stream.of(leader), leaderTracker.servers().stream().filter(member -> !member.equals(leader)));
         groupViews.add(groupView(topology.ownGroup(), ownMembers));
         topology.others().forEach(group -> groupViews.add(groupView(group, Stream.ofNullable(topology.leader(group)))));
         return groupViews;

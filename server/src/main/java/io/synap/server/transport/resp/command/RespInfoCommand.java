@@ -170,7 +170,8 @@ final class RespInfoCommand {
         long peak = shared.statistics().peakBytes(used);
         lines.put("used_memory_peak", peak);
         lines.put("used_memory_peak_human", humanReadable(peak));
-        lines.put("used_memory_peak_perc", RespInfoStatistics.formatTwoDecimals(100.0 * used / Math.max(1, peak)) + "%");
+        lines.put(
+                "used_memory_peak_perc", RespInfoStatistics.formatTwoDecimals(100.0 * used / Math.max(1, peak)) + "%");
         lines.put("used_memory_dataset", used);
         lines.put("used_memory_messages", node.engine().nonKeyBytes());
         lines.put("allocator_allocated", node.engine().reservedBytes());
@@ -185,7 +186,8 @@ final class RespInfoCommand {
         lines.put("maxmemory_policy", node.budget().policy().text());
         lines.put(
                 "mem_fragmentation_ratio",
-                RespInfoStatistics.formatTwoDecimals(used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
+                RespInfoStatistics.formatTwoDecimals(
+                        used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
         lines.put("mem_fragmentation_bytes", Math.max(0, node.engine().reservedBytes() - used));
         lines.put("mem_clients_normal", shared.buffers().usedBytes());
         lines.put("mem_allocator", "synap");

@@ -67,10 +67,14 @@ public final class RespReplicationCommands {
         if (port <= 0 || port > PORT_MAX) {
             throw RespCommandContext.error("Invalid master port");
         }
-        replyOnCompletion(call, replication.followRedisPort(call.text(1), (int) port), "OK Already connected to specified master");
+        replyOnCompletion(
+                call,
+                replication.followRedisPort(call.text(1), (int) port),
+                "OK Already connected to specified master");
     }
 
-    private static void replyOnCompletion(RespCommandContext call, CompletionStage<Boolean> change, String unchangedReply) {
+    private static void replyOnCompletion(
+            RespCommandContext call, CompletionStage<Boolean> change, String unchangedReply) {
         SuspendedCommand waiting = call.connection().suspend();
         change.whenComplete((changed, failure) -> waiting.completeFromAnyThread(reply -> {
             if (failure == null) {

@@ -114,7 +114,8 @@ final class RespWaitCommands {
                 return;
             }
             if (!isReplicated()) {
-                suspension.onEnd(ackBarrier().await(position, requiredReplicas, onDisk, () -> proceed(suspension))::cancel);
+                suspension.onEnd(
+                        ackBarrier().await(position, requiredReplicas, onDisk, () -> proceed(suspension))::cancel);
             } else if (!isLocalSyncSatisfied()) {
                 connection.loop().whenSynced(position, () -> proceed(suspension));
             } else {

@@ -50,7 +50,8 @@ public final class ShardRedirectCheck {
      * @param isSliced whether the command is executed in slices
      * @throws SynapException the error for the client, if the command cannot be retried
      */
-    public void ensureRetryable(KeySpec keys, RespArguments arguments, boolean isSliced, ShardNotServedException notServed) {
+    public void ensureRetryable(
+            KeySpec keys, RespArguments arguments, boolean isSliced, ShardNotServedException notServed) {
         if (isSliced || RespKeyArguments.keys(keys, arguments, 0).size() > 1) {
             // The command may already have changed some of its keys.
             throw new SynapException(ErrorCode.SHARD_MOVING);

@@ -92,7 +92,9 @@ public final class ConnectionBufferAccounting {
         }
         bytes = newBytes;
         budget.adjust(deltaBytes);
-        if (deltaBytes > 0 && requestBytes > Math.max(BACKPRESSURE_EXEMPT_BYTES, REQUEST_BUDGETS_MAX * settings.buffersBytesMax())) {
+        if (deltaBytes > 0
+                && requestBytes
+                        > Math.max(BACKPRESSURE_EXEMPT_BYTES, REQUEST_BUDGETS_MAX * settings.buffersBytesMax())) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
@@ -120,7 +122,9 @@ public final class ConnectionBufferAccounting {
      * tries to acquire the request overcommit permit.
      */
     public boolean mayContinue() {
-        return bytes <= BACKPRESSURE_EXEMPT_BYTES || !isMemoryLow() || (channel.isActive() && requestPermit.tryAcquire(clientId));
+        return bytes <= BACKPRESSURE_EXEMPT_BYTES
+                || !isMemoryLow()
+                || (channel.isActive() && requestPermit.tryAcquire(clientId));
     }
 
     /**
@@ -212,7 +216,8 @@ public final class ConnectionBufferAccounting {
      * send a whole pipeline before they read.
      */
     public boolean isOutputFull() {
-        return !channel.isWritable() && (bytes - incompleteRequestBytes > settings.outputWaitBytes() || budget.isOverHalfFull());
+        return !channel.isWritable()
+                && (bytes - incompleteRequestBytes > settings.outputWaitBytes() || budget.isOverHalfFull());
     }
 
     /**
@@ -224,14 +229,17 @@ public final class ConnectionBufferAccounting {
      */
     public boolean isStalled(long nowMillis, long written, long requestBytes) {
         long unsent = unsentBytes();
-        long outstandingBytes = unsent > 0 ? unsent : requestBytes > 0 && isOvercommitted() ? incompleteRequestBytes : requestBytes;
+        long outstandingBytes =
+                unsent > 0 ? unsent : requestBytes > 0 && isOvercommitted() ? incompleteRequestBytes : requestBytes;
         // A socket that was just closed is not writable either, but it has no outstanding bytes.
         boolean expectsProgress = outstandingBytes > 0
                 && (!channel.isWritable()
-                        || (outstandingBytes > BACKPRESSURE_EXEMPT_BYTES && (isOvercommitted() || budget.isOverHalfFull())));
+                        || (outstandingBytes > BACKPRESSURE_EXEMPT_BYTES
+                                && (isOvercommitted() || budget.isOverHalfFull())));
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
         long previousProgressBytes = progressBytes;
-        progressBytes = written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : requestBytes);
+        progressBytes =
+                written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : requestBytes);
         // The progress can also decrease, because a tunnel writes to the channel directly.
         if (!expectsProgress || progressBytes != previousProgressBytes) {
             stalledSinceMillis = nowMillis;

@@ -73,7 +73,8 @@ public final class PendingOutputQueue {
         long remainingBytesMin = bytes - DRAIN_BYTES_MAX;
         while (head != null
                 && head.position() <= syncedPosition
-                && (context.channel().isWritable() || (head.part() instanceof ReplyPart.Text && bytes > remainingBytesMin))) {
+                && (context.channel().isWritable()
+                        || (head.part() instanceof ReplyPart.Text && bytes > remainingBytesMin))) {
             ReplyPart part = head.part();
             long partBytes = part.bytes();
             long partTextBytes = textBytes(part);

@@ -108,7 +108,8 @@ public final class RespCommandMetrics {
             return false;
         }
         ResourceBatchCounters resourceCounters = family == ResourceMetricFamily.QUEUE ? queues : rooms;
-        resourceCounters.count(labels.operation(), outcome, nameAddress, nameLength, outcome == ResourceStatusLabel.SUCCESS);
+        resourceCounters.count(
+                labels.operation(), outcome, nameAddress, nameLength, outcome == ResourceStatusLabel.SUCCESS);
         nameAddress = 0;
         return true;
     }

@@ -33,7 +33,8 @@ class OpenTransactionRegistryTest {
         long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;
         assertThat(open.isQueueing(ANN, idle)).isTrue();
         assertThatThrownBy(() -> open.add(ANN, SMALL, 10, idle)).hasMessageContaining("idle");
-        assertThat(open.isQueueing(ANN, idle + OpenTransactionRegistry.RETENTION_MILLIS)).isFalse();
+        assertThat(open.isQueueing(ANN, idle + OpenTransactionRegistry.RETENTION_MILLIS))
+                .isFalse();
         assertThat(open.hasAny()).isFalse();
     }
 

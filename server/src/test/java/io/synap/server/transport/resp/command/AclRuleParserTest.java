@@ -229,7 +229,8 @@ final class AclRuleParserTest {
     @Test
     void storedRuleDoesNotWidenAGrantThatWasNarrowedSince() {
         User user = applied(NEW, "~a ~b +@read +@write")
-                .withPermissions(List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());
+                .withPermissions(
+                        List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());
 
         assertThat(applied(user, "&c").grants().stream().map(AclRuleParserTest::text))
                 .contains("kv:a=read");
