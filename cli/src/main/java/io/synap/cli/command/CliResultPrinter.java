@@ -5,6 +5,7 @@ import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import io.synap.protocol.text.Plural;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 
 /** Prints the result of a request, and returns one of {@link ExitCodes}. */
@@ -79,10 +80,14 @@ public interface CliResultPrinter {
      * Prints how many items were changed, or a result for each if some were refused: {@code {results, done, refused}}.
      */
     static CliResultPrinter batch(String text) {
+        return batch(count -> count + " " + text);
+    }
+
+    static CliResultPrinter batch(LongFunction<String> summary) {
         return (run, result) -> {
             CliOutput output = run.output();
             if (result.get("refused").integer() == 0) {
-                output.done(result, result.get("done").integer() + " " + text);
+                output.done(result, summary.apply(result.get("done").integer()));
                 return ExitCodes.OK;
             }
             output.result(result.get("results"));

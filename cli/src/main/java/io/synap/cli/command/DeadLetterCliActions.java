@@ -75,7 +75,8 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
         if (hasFilter(run) || run.has(RATE) || run.has(LIMIT) || run.has(RESUME)) {
             throw run.usageError("use either arguments or options to select dead letters");
         }
-        return CliResultPrinter.batch("redriven").print(run, run.call(redriveCommand));
+        return CliResultPrinter.batch(count -> "Redrove " + Plural.of(count, "message"))
+                .print(run, run.call(redriveCommand));
     }
 
     private int redriveSelected(CliInvocation run) {

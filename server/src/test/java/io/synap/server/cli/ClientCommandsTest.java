@@ -41,7 +41,7 @@ final class ClientCommandsTest {
 
     @BeforeEach
     void empty() {
-        assertThat(synap.printed("kv flushall --yes", "")).contains("keys deleted");
+        assertThat(synap.printed("kv flushall --yes", "")).containsPattern("Deleted \\d+ key");
     }
 
     private static void expect(String transcript) {
