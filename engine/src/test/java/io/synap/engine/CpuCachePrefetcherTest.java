@@ -28,7 +28,7 @@ class CpuCachePrefetcherTest {
     @Test
     void prefetchLeavesStateUnchangedAndHoldsNoLock() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20))) {
-            SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
+            SplittableRandom random = RandomTestSeed.random();
             for (int i = 0; i < KEYS; i++) {
                 // Values of every kind: empty, small, several lines, in pieces.
                 int length = i % 1000 == 0 ? KeyValueEntry.INLINE_VALUE_BYTES_MAX + 1 : random.nextInt(300);
@@ -66,7 +66,7 @@ class CpuCachePrefetcherTest {
     void prefetchSurvivesConcurrentGrowthReuseAndUnmapping() throws Exception {
         try (EngineFixture store = new EngineFixture();
                 ExecutorService readers = Executors.newFixedThreadPool(2)) {
-            SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
+            SplittableRandom random = RandomTestSeed.random();
             AtomicBoolean done = new AtomicBoolean();
             List<Future<?>> running = List.of(
                     lookUntil(done, readers, store, random.split()), lookUntil(done, readers, store, random.split()));

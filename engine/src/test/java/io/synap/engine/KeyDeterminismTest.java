@@ -31,7 +31,7 @@ final class KeyDeterminismTest {
 
     @Test
     void randomKeyOperationsMatchReferenceModel() {
-        SplittableRandom random = RandomTestSeed.random("randomKeyOperationsMatchReferenceModel");
+        SplittableRandom random = RandomTestSeed.random();
         for (int keys : new int[] {3, 100, 3_000, 3_000}) {
             RandomKeyOperations history = new RandomKeyOperations(random, keys, keys == 3 ? 50 : 20_000);
             KeyspaceReferenceModel model = new KeyspaceReferenceModel(VALUE_BYTES_MAX);
@@ -64,7 +64,7 @@ final class KeyDeterminismTest {
 
     @Test
     void replayUnderAnotherHashSeedGivesTheSameState() {
-        SplittableRandom random = RandomTestSeed.random("replayUnderAnotherHashSeedGivesTheSameState");
+        SplittableRandom random = RandomTestSeed.random();
         RandomKeyOperations history = new RandomKeyOperations(random, 2_000, 30_000);
         try (EngineFixture store = store(1);
                 EngineFixture copy = store(2)) {
@@ -77,7 +77,7 @@ final class KeyDeterminismTest {
 
     @Test
     void operationsRoundTripThroughCodecByteForByte() {
-        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
+        SplittableRandom random = RandomTestSeed.random();
         RandomKeyOperations history = new RandomKeyOperations(random, 100, 100);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next();
@@ -90,7 +90,7 @@ final class KeyDeterminismTest {
 
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 8; round++) {
             RandomKeyOperations history = new RandomKeyOperations(random, 4_000, 10_000);
             try (EngineFixture store = store(random.nextLong());

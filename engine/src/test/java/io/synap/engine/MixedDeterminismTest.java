@@ -48,7 +48,7 @@ final class MixedDeterminismTest {
         }
     }
 
-    private final SplittableRandom random = RandomTestSeed.random("MixedDeterminismTest");
+    private final SplittableRandom random = RandomTestSeed.random();
     private final List<Logged> log = new ArrayList<>();
     private final List<Reading> readings = new ArrayList<>();
 

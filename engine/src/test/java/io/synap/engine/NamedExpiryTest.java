@@ -59,7 +59,7 @@ final class NamedExpiryTest {
 
     @Test
     void replayOfExpiryWithLoggedKeyNamesGivesTheSameState() {
-        SplittableRandom random = RandomTestSeed.random("replayOfExpiryWithLoggedKeyNamesGivesTheSameState");
+        SplittableRandom random = RandomTestSeed.random();
         RandomKeyOperations history = new RandomKeyOperations(random, 500, 30_000);
         try (EngineFixture store = new EngineFixture();
                 EngineFixture copy = new EngineFixture(new EngineOptions(7, LruLfuMode.NONE, 1 << 20))) {

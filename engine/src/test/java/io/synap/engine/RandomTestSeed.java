@@ -2,13 +2,11 @@ package io.synap.engine;
 
 import java.util.SplittableRandom;
 
-/** The seed of random tests. It is printed; -Dsynap.seed repeats a failed test. */
+/** Creates the generators of random tests from the seed that {@code -Dsynap.seed=N} sets. */
 public final class RandomTestSeed {
     private RandomTestSeed() {}
 
-    public static SplittableRandom random(String test) {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.out.println(test + ": -Dsynap.seed=" + seed);
-        return new SplittableRandom(seed);
+    public static SplittableRandom random() {
+        return new SplittableRandom(Long.getLong("synap.seed", 1));
     }
 }

@@ -24,7 +24,7 @@ final class RecordSpaceTest {
 
     @Test
     void randomSystemRecordOperationsMatchReferenceMap() {
-        SplittableRandom random = RandomTestSeed.random("randomSystemRecordOperationsMatchReferenceMap");
+        SplittableRandom random = RandomTestSeed.random();
         RandomRecordOperations history = new RandomRecordOperations(random);
         Map<Bytes, SystemRecordState> model = new HashMap<>();
         try (store) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class ScanTest {
     @Test
     void keysThatExistDuringTheWholeScanAreVisited() {
-        SplittableRandom random = RandomTestSeed.random("keysThatExistDuringTheWholeScanAreVisited");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 30; round++) {
             try (EngineFixture store = new EngineFixture(new EngineOptions(random.nextLong(), LruLfuMode.NONE, 1000))) {
                 Shard shard = store.shardOf("{k}");

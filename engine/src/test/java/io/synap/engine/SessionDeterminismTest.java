@@ -40,7 +40,7 @@ final class SessionDeterminismTest {
 
     @Test
     void everyOperationIsExecutedAtMostOnce() {
-        SplittableRandom random = RandomTestSeed.random("everyOperationIsExecutedAtMostOnce");
+        SplittableRandom random = RandomTestSeed.random();
         RandomSessionOperations history = new RandomSessionOperations(random, 60);
         try (EngineFixture store = store(random.nextLong())) {
             Shard shard = store.shardOf(RandomKeyOperations.shardKey());
@@ -114,7 +114,7 @@ final class SessionDeterminismTest {
 
     @Test
     void operationsRoundTripThroughCodecByteForByte() {
-        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
+        SplittableRandom random = RandomTestSeed.random();
         RandomSessionOperations history = new RandomSessionOperations(random, 100);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next();
@@ -127,7 +127,7 @@ final class SessionDeterminismTest {
 
     @Test
     void replayUnderAnotherHashSeedGivesTheSameState() {
-        SplittableRandom random = RandomTestSeed.random("replayUnderAnotherHashSeedGivesTheSameState");
+        SplittableRandom random = RandomTestSeed.random();
         RandomSessionOperations history = new RandomSessionOperations(random, 500);
         try (EngineFixture store = store(1);
                 EngineFixture copy = store(2)) {
@@ -140,7 +140,7 @@ final class SessionDeterminismTest {
 
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 12; round++) {
             RandomSessionOperations history = new RandomSessionOperations(random, 500);
             try (EngineFixture store = store(random.nextLong());

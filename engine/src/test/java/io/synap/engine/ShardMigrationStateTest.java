@@ -38,7 +38,7 @@ final class ShardMigrationStateTest {
 
     private static final int MOVES = 6;
 
-    private final SplittableRandom random = RandomTestSeed.random("ShardMigrationStateTest");
+    private final SplittableRandom random = RandomTestSeed.random();
     private final RandomMixedOperations history = new RandomMixedOperations(random);
 
     /** The frames that the other group does not have yet. */

@@ -73,7 +73,7 @@ final class ShardTest {
 
     @Test
     void deletingAndExpiringAllKeysFreesAllMemory() {
-        SplittableRandom random = RandomTestSeed.random("deletingAndExpiringAllKeysFreesAllMemory");
+        SplittableRandom random = RandomTestSeed.random();
         Shard shard = store.shardOf("{k}");
         long empty = shard.databases().slabBytes();
         for (int i = 0; i < 5_000; i++) {

@@ -25,7 +25,7 @@ final class SparsePagesTest {
 
     @Test
     void memoryOfRandomlyDeletedKeysIsFreed() {
-        SplittableRandom random = RandomTestSeed.random("memoryOfRandomlyDeletedKeysIsFreed");
+        SplittableRandom random = RandomTestSeed.random();
         fill();
         long full = shard.databases().slabBytes();
         int kept = thinOut(random);
@@ -48,7 +48,7 @@ final class SparsePagesTest {
 
     @Test
     void deletingAllKeysDuringDefragmentationFreesAllPages() {
-        SplittableRandom random = RandomTestSeed.random("deletingAllKeysDuringDefragmentationFreesAllPages");
+        SplittableRandom random = RandomTestSeed.random();
         long empty = shard.databases().slabBytes();
         fill();
         thinOut(random);
@@ -65,7 +65,7 @@ final class SparsePagesTest {
 
     @Test
     void keysStayReadableDuringDefragmentation() {
-        SplittableRandom random = RandomTestSeed.random("keysStayReadableDuringDefragmentation");
+        SplittableRandom random = RandomTestSeed.random();
         fill();
         thinOut(random);
         boolean[] present = new boolean[KEYS];
@@ -92,7 +92,7 @@ final class SparsePagesTest {
 
     @Test
     void snapshotIsConsistentDuringDefragmentation() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("snapshotIsConsistentDuringDefragmentation");
+        SplittableRandom random = RandomTestSeed.random();
         fill();
         thinOut(random);
         try (EngineFixture copy = new EngineFixture(new EngineOptions(12, LruLfuMode.NONE, 1 << 20));

@@ -34,7 +34,7 @@ final class TopicDeterminismTest {
 
     @Test
     void randomConsumerGroupOperationsMatchReferenceModel() {
-        SplittableRandom random = RandomTestSeed.random("randomConsumerGroupOperationsMatchReferenceModel");
+        SplittableRandom random = RandomTestSeed.random();
         RandomTopicOperations history = new RandomTopicOperations(random);
         int committed = 0;
         try (EngineFixture store = new EngineFixture()) {
@@ -144,7 +144,7 @@ final class TopicDeterminismTest {
 
     @Test
     void operationsRoundTripThroughCodec() {
-        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodec");
+        SplittableRandom random = RandomTestSeed.random();
         RandomTopicOperations history = new RandomTopicOperations(random);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next(random.nextLong());
@@ -155,7 +155,7 @@ final class TopicDeterminismTest {
 
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 30; round++) {
             RandomTopicOperations history = new RandomTopicOperations(random);
             try (EngineFixture store = new EngineFixture();

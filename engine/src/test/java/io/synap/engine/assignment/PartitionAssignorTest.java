@@ -33,7 +33,7 @@ final class PartitionAssignorTest {
 
     @Test
     void everyPartitionHasOneOwnerAndSharesDifferByOneAtMost() {
-        SplittableRandom random = RandomTestSeed.random("everyPartitionHasOneOwnerAndSharesDifferByOneAtMost");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 5_000; round++) {
             int members = random.nextInt(1, 12);
             int[] before = random(random, random.nextInt(1, 40), members);
@@ -48,7 +48,7 @@ final class PartitionAssignorTest {
 
     @Test
     void stickyLeavesABalancedAssignmentAsItIs() {
-        SplittableRandom random = RandomTestSeed.random("stickyLeavesABalancedAssignmentAsItIs");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 2_000; round++) {
             int members = random.nextInt(1, 12);
             int[] after =
@@ -61,7 +61,7 @@ final class PartitionAssignorTest {
     /** Compares the result with every possible balanced assignment, so only for few members and partitions. */
     @Test
     void stickyMovesTheMinimumNumberOfPartitions() {
-        SplittableRandom random = RandomTestSeed.random("stickyMovesTheMinimumNumberOfPartitions");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 300; round++) {
             int members = random.nextInt(1, 5);
             int[] before = random(random, random.nextInt(1, 7), members);

@@ -25,7 +25,7 @@ final class NameTableTest {
 
     @Test
     void behavesLikeASortedMap() {
-        SplittableRandom random = RandomTestSeed.random("behavesLikeASortedMap");
+        SplittableRandom random = RandomTestSeed.random();
         TreeMap<String, Thing> model = new TreeMap<>();
         for (int i = 0; i < 50_000; i++) {
             // Grows and shrinks in turns, so that slots are reused many times.

@@ -31,7 +31,7 @@ final class OrderedIndexTest {
 
     @Test
     void behavesLikeASortedMap() {
-        SplittableRandom random = RandomTestSeed.random("behavesLikeASortedMap");
+        SplittableRandom random = RandomTestSeed.random();
         for (int spread : new int[] {10, 1_000, 1_000_000}) {
             TreeMap<Item, Long> model = new TreeMap<>(ORDER);
             long sequence = 0;

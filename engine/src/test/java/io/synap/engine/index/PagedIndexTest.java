@@ -57,7 +57,7 @@ final class PagedIndexTest {
 
     @Test
     void behavesLikeASortedMap() {
-        SplittableRandom random = RandomTestSeed.random("behavesLikeASortedMap");
+        SplittableRandom random = RandomTestSeed.random();
         for (int spread : new int[] {300, 5_000, 1_000_000}) {
             TreeMap<Long, Long> model = new TreeMap<>();
             for (int i = 0; i < 100_000; i++) {
@@ -97,7 +97,7 @@ final class PagedIndexTest {
     /** An image that is read incrementally contains the state at the time it was opened, regardless of later writes. */
     @Test
     void snapshotIsPointInTimeDespiteInterleavedWrites() {
-        SplittableRandom random = RandomTestSeed.random("snapshotIsPointInTimeDespiteInterleavedWrites");
+        SplittableRandom random = RandomTestSeed.random();
         Map<Long, Long> now = new TreeMap<>();
         for (int round = 0; round < 50; round++) {
             change(random, now, 2_000);

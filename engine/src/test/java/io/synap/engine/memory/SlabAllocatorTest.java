@@ -37,7 +37,7 @@ final class SlabAllocatorTest {
 
     @Test
     void blocksDoNotOverlapAndAllPagesAreFreed() {
-        SplittableRandom random = RandomTestSeed.random("blocksDoNotOverlapAndAllPagesAreFreed");
+        SplittableRandom random = RandomTestSeed.random();
         List<Block> blocks = new ArrayList<>();
         for (int i = 0; i < 60_000; i++) {
             if (random.nextInt(100) < (i < 30_000 ? 60 : 40) || blocks.isEmpty()) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 final class QueueDeterminismTest {
     @Test
     void replayUnderAnotherHashSeedGivesTheSameState() {
-        SplittableRandom random = RandomTestSeed.random("replayUnderAnotherHashSeedGivesTheSameState");
+        SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture(1);
                 QueueEngineFixture copy = new QueueEngineFixture(2)) {
             run(store, new RandomQueueOperations(random, true), 20_000);
@@ -34,7 +34,7 @@ final class QueueDeterminismTest {
 
     @Test
     void operationsRoundTripThroughCodecByteForByte() {
-        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
+        SplittableRandom random = RandomTestSeed.random();
         RandomQueueOperations history = new RandomQueueOperations(random, true);
         for (int i = 0; i < 10_000; i++) {
             Operation operation = history.next();
@@ -47,7 +47,7 @@ final class QueueDeterminismTest {
 
     @Test
     void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("shuffledSnapshotItemsPlusLogReplayReproduceLiveState");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 20; round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, true);
             try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong());
@@ -78,7 +78,7 @@ final class QueueDeterminismTest {
 
     @Test
     void snapshotContainsQueueThatIsPurgedOrDeletedWhileItIsRead() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("snapshotContainsQueueThatIsPurgedOrDeletedWhileItIsRead");
+        SplittableRandom random = RandomTestSeed.random();
         for (Scope scope : Scope.values()) {
             try (QueueEngineFixture store = new QueueEngineFixture();
                     QueueEngineFixture copy = new QueueEngineFixture();
@@ -111,7 +111,7 @@ final class QueueDeterminismTest {
 
     @Test
     void purgeDuringSnapshotPreservesLeasedMessages() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("purgeDuringSnapshotPreservesLeasedMessages");
+        SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture();
                 QueueEngineFixture before = new QueueEngineFixture();
                 QueueEngineFixture after = new QueueEngineFixture()) {
@@ -151,7 +151,7 @@ final class QueueDeterminismTest {
 
     @Test
     void populatedShardCanBeResetAndRestoredFromSnapshot() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("populatedShardCanBeResetAndRestoredFromSnapshot");
+        SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture();
                 QueueEngineFixture copy = new QueueEngineFixture()) {
             filled(store, 1_000);
@@ -167,7 +167,7 @@ final class QueueDeterminismTest {
 
     @Test
     void restoreRejectsSnapshotWithDuplicateOrMissingItems() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("restoreRejectsSnapshotWithDuplicateOrMissingItems");
+        SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture()) {
             filled(store, 10);
             List<byte[]> items = store.image();

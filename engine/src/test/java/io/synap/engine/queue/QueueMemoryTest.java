@@ -72,7 +72,7 @@ final class QueueMemoryTest {
 
     @Test
     void ackingAllMessagesFreesTheirMemory() {
-        SplittableRandom random = RandomTestSeed.random("ackingAllMessagesFreesTheirMemory");
+        SplittableRandom random = RandomTestSeed.random();
         publish(5_000, PAYLOAD);
         publish(20, "x".repeat(100_000));
         List<Long> ids = new ArrayList<>(store.receiveIds("c", 5_020));

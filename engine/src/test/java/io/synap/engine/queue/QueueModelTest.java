@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class QueueModelTest {
     @Test
     void randomQueueOperationsMatchReferenceModel() {
-        SplittableRandom random = RandomTestSeed.random("randomQueueOperationsMatchReferenceModel");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 12; round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, false);
             QueueReferenceModel model = new QueueReferenceModel();
@@ -123,7 +123,7 @@ final class QueueModelTest {
 
     @Test
     void noMessageIsLostOrRepeatedWithoutARedelivery() {
-        SplittableRandom random = RandomTestSeed.random("noMessageIsLostOrRepeatedWithoutARedelivery");
+        SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {
             store.configure(QueueSetting.MAX_DELIVERIES, 60_000);
             Set<String> acknowledged = new HashSet<>();

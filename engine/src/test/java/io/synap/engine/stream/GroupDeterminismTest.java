@@ -35,7 +35,7 @@ final class GroupDeterminismTest {
 
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
-        random = RandomTestSeed.random("snapshotPlusLogReplayReproducesLiveState");
+        random = RandomTestSeed.random();
         for (int round = 0; round < 10; round++) {
             try (SharedGroupFixture store = new SharedGroupFixture(random.nextLong());
                     SharedGroupFixture copy = new SharedGroupFixture(random.nextLong())) {

@@ -33,7 +33,7 @@ final class RoomMemoryTest {
 
     @Test
     void deletingAllRoomsFreesAllMemory() {
-        SplittableRandom random = RandomTestSeed.random("deletingAllRoomsFreesAllMemory");
+        SplittableRandom random = RandomTestSeed.random();
         RandomRoomOperations history = new RandomRoomOperations(random, 5, 80);
         for (int i = 0; i < 5_000; i++) {
             store.now = history.now;

@@ -28,7 +28,7 @@ final class RoomReferenceModelTest {
 
     @Test
     void randomRoomOperationsMatchReferenceModel() {
-        SplittableRandom random = RandomTestSeed.random("randomRoomOperationsMatchReferenceModel");
+        SplittableRandom random = RandomTestSeed.random();
         for (int appends : new int[] {30, 60, 90}) {
             RandomRoomOperations history = new RandomRoomOperations(random, 3, appends);
             RoomReferenceModel model = new RoomReferenceModel();
@@ -185,7 +185,7 @@ final class RoomReferenceModelTest {
 
     @Test
     void operationsRoundTripThroughCodecByteForByte() {
-        SplittableRandom random = RandomTestSeed.random("operationsRoundTripThroughCodecByteForByte");
+        SplittableRandom random = RandomTestSeed.random();
         RandomRoomOperations history = new RandomRoomOperations(random, 3, 60);
         for (int i = 0; i < 5_000; i++) {
             Operation operation = history.next();
@@ -202,7 +202,7 @@ final class RoomReferenceModelTest {
 
     @Test
     void replayUnderAnotherHashSeedGivesTheSameState() {
-        SplittableRandom random = RandomTestSeed.random("replayUnderAnotherHashSeedGivesTheSameState");
+        SplittableRandom random = RandomTestSeed.random();
         RandomRoomOperations history = new RandomRoomOperations(random, 5, 60);
         try (RoomEngineFixture store = new RoomEngineFixture(1);
                 RoomEngineFixture copy = new RoomEngineFixture(2)) {
@@ -214,7 +214,7 @@ final class RoomReferenceModelTest {
 
     @Test
     void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
-        SplittableRandom random = RandomTestSeed.random("shuffledSnapshotItemsPlusLogReplayReproduceLiveState");
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 6; round++) {
             RandomRoomOperations history = new RandomRoomOperations(random, 4, 75);
             try (RoomEngineFixture store = new RoomEngineFixture(random.nextLong());

@@ -32,18 +32,18 @@ final class SealedRoomComparisonTest {
 
     @Test
     void sealedAndUnsealedRoomsGiveTheSameReplies() throws IOException {
-        compare("sealedAndUnsealedRoomsGiveTheSameReplies", 3);
+        compare(3);
     }
 
     @Test
     @Tag("nightly")
     void sealedAndUnsealedRoomsGiveTheSameRepliesOverSixtyRandomRuns() throws IOException {
-        compare("sealedAndUnsealedRoomsGiveTheSameRepliesOverSixtyRandomRuns", 60);
+        compare(60);
         assertThat(reached).containsKeys("seal", "reseal", "sealed dead letter", "copied run", "miss");
     }
 
-    private void compare(String test, int rounds) throws IOException {
-        SplittableRandom random = RandomTestSeed.random(test);
+    private void compare(int rounds) throws IOException {
+        SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < rounds; round++) {
             try (SealedRoomFixture plain = new SealedRoomFixture(random.nextLong());
                     SealedRoomFixture sealed = new SealedRoomFixture(random.nextLong())) {

@@ -35,7 +35,7 @@ final class SharedGroupReferenceModelTest {
 
     @Test
     void randomConsumerGroupOperationsMatchReferenceModel() throws IOException {
-        random = RandomTestSeed.random("randomConsumerGroupOperationsMatchReferenceModel");
+        random = RandomTestSeed.random();
         store.close();
         for (Config config : CONFIGS) {
             for (int round = 0; round < Integer.getInteger("synap.rounds", 2); round++) {

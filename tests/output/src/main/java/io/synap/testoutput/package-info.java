@@ -1,2 +1,5 @@
 /** Keeps a test run quiet: it prints one line for each test class, and the log of a class that fails. */
+@NullMarked
 package io.synap.testoutput;
+
+import org.jspecify.annotations.NullMarked;

@@ -21,8 +21,7 @@ class HistoryComparisonTest {
     private static final int COMMANDS = Integer.getInteger("synap.commands", 400);
     private static final int EVENTS = 1200;
 
-    /** Times and epochs differ between rooms. */
-    /** The lookahead only saves time: it rejects most positions of a long reply with one comparison. */
+    /** Matches times and epochs, which differ between rooms. The lookahead only speeds up the search. */
     private static final Pattern VARYING = Pattern.compile("(?=[\\d:])(?:\\b\\d{13}\\b|(?<=@\\d):\\d+(?=:))");
 
     private final SplittableRandom random = new SplittableRandom(TestSeed.get());
