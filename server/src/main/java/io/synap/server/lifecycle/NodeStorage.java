@@ -141,13 +141,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             if (persistence != null) {
                 persistReplicaState(config, persistence, replicaOf, engine);
             }
-            if (config.cluster().enabled()) {
-                LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
-                leadership.links().setServesReads(config.cluster().reads() == ReadLocation.MEMBER);
-                node.joinCluster(leadership);
-            } else if (replicaOf.isPrimary()) {
-                ShardGroupScope.markStandaloneCopy(node);
-            }
+            initMembership(config, node, replicaOf, random);
             node.become(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
             watchFeatureLevel(node, persistence);
             if (persistence == null) {
@@ -172,6 +166,17 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         } catch (IOException | RuntimeException e) {
             engine.close();
             throw e;
+        }
+    }
+
+    private static void initMembership(
+            SynapConfig config, DataNode node, ReplicaOfState replicaOf, SecureRandom random) {
+        if (config.cluster().enabled()) {
+            LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
+            leadership.links().setServesReads(config.cluster().reads() == ReadLocation.MEMBER);
+            node.joinCluster(leadership);
+        } else if (replicaOf.isPrimary()) {
+            ShardGroupScope.markStandaloneCopy(node);
         }
     }
 

@@ -269,26 +269,10 @@ public final class SynapServer {
         RespCommandServices respServices = new RespWiring(
                         liveSettings, operations, commandMetrics, authenticator, replicationService)
                 .commandServices(config, storage.node(), pubSub);
-        // Created even if the RESP port is disabled, because other transports use its handlers.
-        RespServer respServer = new RespServer(
-                vertx,
-                RespWiring.settings(config),
-                tls.resp(),
-                config.tls().resp() ? tls.peers() : PeerTls.NONE,
-                storage.node(),
-                control,
-                respServices,
-                () -> new RespCommandMetrics(respMetrics, commandMetrics, tracing.tracing()));
-        liveSettings.onChange(changed -> respServer.updateSettings(RespWiring.dynamicSettings(changed.resp())));
+        RespServer respServer = createRespServer(control, respServices);
         ReplicatedSettingsStore settings = new ReplicatedSettingsStore(storage.node(), liveSettings);
         resp = respServer;
-        if (config.resp().enabled()) {
-            respPort = TransportLifecycle.await(
-                    respServer.start(),
-                    "resp",
-                    config.resp().host(),
-                    config.resp().port());
-        }
+        openResp(respServer);
         RaftGroupClient group = grid.group();
         HttpWiring wiring = new HttpWiring(
                 config,
@@ -315,18 +299,49 @@ public final class SynapServer {
             var libraries = respServices.scripts().libraries();
             var shardGroupWiring = new ShardGroupWiring(
                     config, authenticator, pubSub, auditLog, rooms.completions(), settings, libraries, grid());
-            membership = strategy.joinStrategy()
-                    .join(
-                            config,
-                            group,
-                            storage,
-                            replicationService,
-                            telemetry,
-                            this::clientPorts,
-                            this::restart,
-                            shardGroupWiring);
+            joinCluster(group, replicationService, shardGroupWiring);
         }
         tls.watch();
+    }
+
+    /** The RESP server is created even if its port is disabled, because other transports use its handlers. */
+    private RespServer createRespServer(AccessControl control, RespCommandServices respServices) throws IOException {
+        RespServer respServer = new RespServer(
+                vertx,
+                RespWiring.settings(config),
+                tls.resp(),
+                config.tls().resp() ? tls.peers() : PeerTls.NONE,
+                storage.node(),
+                control,
+                respServices,
+                () -> new RespCommandMetrics(respMetrics, commandMetrics, tracing.tracing()));
+        liveSettings.onChange(changed -> respServer.updateSettings(RespWiring.dynamicSettings(changed.resp())));
+        return respServer;
+    }
+
+    private void openResp(RespServer respServer) throws IOException {
+        if (config.resp().enabled()) {
+            respPort = TransportLifecycle.await(
+                    respServer.start(),
+                    "resp",
+                    config.resp().host(),
+                    config.resp().port());
+        }
+    }
+
+    private void joinCluster(
+            RaftGroupClient group, ReplicationService replicationService, ShardGroupWiring shardGroupWiring)
+            throws IOException {
+        membership = strategy.joinStrategy()
+                .join(
+                        config,
+                        group,
+                        storage,
+                        replicationService,
+                        telemetry,
+                        this::clientPorts,
+                        this::restart,
+                        shardGroupWiring);
     }
 
     private void openHttp(HttpWiring wiring, HandlerDependencies dependencies) throws IOException {

@@ -477,11 +477,7 @@ final class WebSocketCommandCall extends WebSocketCall {
             return;
         }
         if (link != null && resumable) {
-            String name = Objects.requireNonNull(subscriptionName());
-            link.progress(
-                    name,
-                    SubscriptionProgress.of(Objects.requireNonNull(
-                            connection.subscriptionRegistry().sink(name))));
+            reportSubscriptionProgress(link);
         }
         LargeValueBody body = largeBody();
         connection
@@ -492,6 +488,14 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (failure != null && hookSession != null && hookSession.isRefused()) {
             connection.close(CloseCode.of(failure.code()), String.valueOf(failure.getMessage()));
         }
+    }
+
+    private void reportSubscriptionProgress(ForwardingLinkServer link) {
+        String name = Objects.requireNonNull(subscriptionName());
+        link.progress(
+                name,
+                SubscriptionProgress.of(
+                        Objects.requireNonNull(connection.subscriptionRegistry().sink(name))));
     }
 
     /**

@@ -114,12 +114,7 @@ final class RequestChangeDetector {
                 change.patternIds.addAll(series.patternIds);
             }
         }
-        List<String> routes = rises.stream()
-                .map(candidate -> candidate.series.key.route())
-                .filter(candidate -> !candidate.isEmpty())
-                .distinct()
-                .sorted(Comparator.comparingDouble(candidate -> -failures.getOrDefault(candidate, 0.0)))
-                .toList();
+        List<String> routes = routesByFailures(rises, failures);
         boolean isSingleRoute = routes.size() == 1
                 && (rises.stream()
                                 .noneMatch(candidate ->
@@ -151,6 +146,15 @@ final class RequestChangeDetector {
                 + ": " + percent(share) + ", against " + percent(usual) + " before."
                 + (isSingleRoute ? "" : routeList(routes));
         return change;
+    }
+
+    private static List<String> routesByFailures(List<StatusRise> rises, Map<String, Double> failures) {
+        return rises.stream()
+                .map(candidate -> candidate.series.key.route())
+                .filter(candidate -> !candidate.isEmpty())
+                .distinct()
+                .sorted(Comparator.comparingDouble(candidate -> -failures.getOrDefault(candidate, 0.0)))
+                .toList();
     }
 
     private static String routeList(List<String> routes) {

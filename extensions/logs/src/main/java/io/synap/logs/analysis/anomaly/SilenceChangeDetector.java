@@ -187,20 +187,23 @@ final class SilenceChangeDetector {
                 0,
                 missingRecords,
                 missingRecords * thresholdMillis / silenceMillis);
-        String description = isWholeService
-                ? " went silent: no records"
-                : series.key.signal() == Signal.MESSAGE
-                        ? " stopped logging this message: no records"
-                        : " stopped logging requests" + (change.route.isEmpty() ? "" : " for " + change.route)
-                                + ": no records";
-        change.explanation =
-                service.name + description + " for " + change.formatDuration() + ", where the time before gives "
-                        + AnomalyTextFormat.number(missingRecords) + "; the threshold is "
-                        + AnomalyTextFormat.number(change.measure.threshold()) + ".";
+        change.explanation = explain(series, change, missingRecords);
         if (isPeriodic) {
             // Nothing is missing until the next run is due.
             change.fromMillis += (long) (pause * (1 - SignalTimeline.JITTER));
         }
         return Optional.of(change);
+    }
+
+    private String explain(SignalSeries series, SignalChange change, double missingRecords) {
+        String description = series.key.signal() == Signal.ALL
+                ? " went silent: no records"
+                : series.key.signal() == Signal.MESSAGE
+                        ? " stopped logging this message: no records"
+                        : " stopped logging requests" + (change.route.isEmpty() ? "" : " for " + change.route)
+                                + ": no records";
+        return service.name + description + " for " + change.formatDuration() + ", where the time before gives "
+                + AnomalyTextFormat.number(missingRecords) + "; the threshold is "
+                + AnomalyTextFormat.number(change.measure.threshold()) + ".";
     }
 }

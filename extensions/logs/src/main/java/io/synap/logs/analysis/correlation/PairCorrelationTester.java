@@ -37,11 +37,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                 (double) (secondTimes.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
                         / (double) secondTimes.lagMillis;
         double expectedNearby = resolutionFactor * expected(onsets, secondTimes);
-        // A burst of the second after several episodes of the first is one case.
-        long cases = Arrays.stream(followed)
-                .map(onset -> onset + secondTimes.millisUntilNext(onset))
-                .distinct()
-                .count();
+        long cases = countCases(followed, secondTimes);
         if (cases < supportMin
                 || evidence(followed.length, expectedNearby, onsets.length) < logOdds
                 || (firstTimes.isTimer() && secondTimes.isTimer())) {
@@ -84,6 +80,14 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                         + AnomalyTextFormat.duration((double) Math.max(lag, resolutionMillis))
                         + "; the rate of the second around those times would give " + AnomalyTextFormat.number(expected)
                         + ".");
+    }
+
+    /** A burst of the second subject after several episodes of the first counts as one case. */
+    private static long countCases(long[] followed, OccurrenceTimeline secondTimes) {
+        return Arrays.stream(followed)
+                .map(onset -> onset + secondTimes.millisUntilNext(onset))
+                .distinct()
+                .count();
     }
 
     private static boolean comesFirst(long[] onsets, long[] followed, OccurrenceTimeline secondTimes, double expected) {
