@@ -55,9 +55,10 @@ public final class BackupCreator {
     }
 
     /**
-     * Backs up a running server that can be a member. Without a leader, it does not learn which of its last entries are committed.
+     * Backs up a running server, which may be a cluster member.
      *
-     * @param fileTimeout the time that the copy of one history file can take
+     * @param fileTimeout the timeout for copying one history file
+     * @param isLeaderless whether the member has no leader, and so may not have applied all committed entries
      */
     public static BackupReport create(
             NodePersistence persistence,

@@ -133,7 +133,12 @@ public final class FullSyncReceiver implements Closeable {
         if (lostOperations > 0) {
             return DAMAGED + clock.millis();
         }
-        return files.exists(directory.resolve(REPLACED).resolve(ManifestFile.NAME)) ? DISCARDED : REPLACED;
+        return hasReplacedData(files, directory) ? DISCARDED : REPLACED;
+    }
+
+    /** Whether the directory still has the data that a full sync replaced; see {@link #deleteReplaced}. */
+    static boolean hasReplacedData(FileStore files, Path directory) throws IOException {
+        return files.exists(directory.resolve(REPLACED).resolve(ManifestFile.NAME));
     }
 
     /**

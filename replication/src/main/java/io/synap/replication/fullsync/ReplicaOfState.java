@@ -23,8 +23,11 @@ public record ReplicaOfState(
         String primary, String configured, boolean replacesUnrelatedData, ShardSequenceVector completeAt) {
     public static final String NAME = "REPLICA";
 
-    /** A marker file that shows the loss of {@link #NAME} on a standalone replica. */
+    /** This file marks a standalone replica, so that a missing {@link #NAME} file is detected. */
     private static final String MARKER = "FOLLOWING";
+
+    /** No log reaches these sequences, so the data stays incomplete until the replica has caught up with a primary. */
+    private static final ShardSequenceVector UNTIL_CAUGHT_UP = ShardSequenceVector.of(_ -> Long.MAX_VALUE);
 
     private static final String HEADER = "synap-replica 1";
     private static final String NONE = "-";
@@ -33,7 +36,11 @@ public record ReplicaOfState(
     public static ReplicaOfState load(FileStore files, Path directory, String configured) throws IOException {
         ReplicaOfState stored = stored(files, directory);
         if (stored == null) {
-            return new ReplicaOfState(configured, configured, false, ShardSequenceVector.ZERO);
+            // A replica that has lost this file and still has its replaced data had not caught up after a full sync.
+            boolean isIncomplete =
+                    files.exists(directory.resolve(MARKER)) && FullSyncReceiver.hasReplacedData(files, directory);
+            return new ReplicaOfState(
+                    configured, configured, false, isIncomplete ? UNTIL_CAUGHT_UP : ShardSequenceVector.ZERO);
         }
         return stored.configured.equals(configured)
                 ? stored
@@ -56,7 +63,7 @@ public record ReplicaOfState(
         }
     }
 
-    /** Records the role for {@link #ensureNotLost}. A replica must have stored this state before. */
+    /** Creates the marker file on a replica, and deletes it on a primary. Call this after {@link #write}. */
     public void updateMarker(FileStore files, Path directory) throws IOException {
         boolean isMarked = files.exists(directory.resolve(MARKER));
         if (isPrimary() && isMarked) {

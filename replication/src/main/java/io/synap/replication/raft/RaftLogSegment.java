@@ -159,8 +159,8 @@ final class RaftLogSegment {
         }
         RaftLogSegment logSegment = new RaftLogSegment(files.getFirst());
         Scan scan = logSegment.scan(index - 1, null);
-        return scan.next() == index && scan.following().isIntact()
-                ? logSegment.parse(scan.end(), scan.following())
+        return scan.nextIndex() == index && scan.nextEntry().isIntact()
+                ? logSegment.parse(scan.endOffset(), scan.nextEntry())
                 : null;
     }
 
@@ -178,8 +178,8 @@ final class RaftLogSegment {
         }
         long lastIndex = lastIndexMax(path);
         Scan scan = logSegment.scan(lastIndex, null);
-        long next = scan.next();
-        int end = scan.end();
+        long next = scan.nextIndex();
+        int end = scan.endOffset();
         boolean isOpen = lastIndex == Long.MAX_VALUE;
         if (!isOpen && next <= lastIndex) {
             throw new CorruptDataException(path, end, "entry " + next + " of the Raft log is missing or damaged");
@@ -205,8 +205,10 @@ final class RaftLogSegment {
         RaftLogSegment logSegment = new RaftLogSegment(path);
         long first = firstIndexOf(path);
         Scan scan = logSegment.scan(Long.MAX_VALUE, null);
-        long last = scan.next() - 1;
-        return scan.end() == logSegment.bytes.length && last >= Math.max(first, lastMin) && last < lastIndexMax(path)
+        long last = scan.nextIndex() - 1;
+        return scan.endOffset() == logSegment.bytes.length
+                        && last >= Math.max(first, lastMin)
+                        && last < lastIndexMax(path)
                 ? path.resolveSibling("log_" + first + "-" + last)
                 : null;
     }
@@ -260,8 +262,8 @@ final class RaftLogSegment {
     static void read(Path path, Visitor visitor) throws IOException {
         RaftLogSegment logSegment = new RaftLogSegment(path);
         Scan scan = logSegment.scan(Long.MAX_VALUE, visitor);
-        if (!logSegment.isZero(scan.end(), logSegment.bytes.length)) {
-            logSegment.ensureTorn(scan.end(), scan.following(), true);
+        if (!logSegment.isZero(scan.endOffset(), logSegment.bytes.length)) {
+            logSegment.ensureTorn(scan.endOffset(), scan.nextEntry(), true);
         }
     }
 
@@ -297,26 +299,26 @@ final class RaftLogSegment {
      */
     private long repair(long applied) throws IOException {
         Scan scan = scan(Long.MAX_VALUE, null);
-        int end = scan.end();
+        int end = scan.endOffset();
         if (isZero(end, bytes.length)) {
             rewrite(end, bytes.length);
-            return scan.next();
+            return scan.nextIndex();
         }
-        ensureTorn(end, scan.following(), scan.next() <= applied);
+        ensureTorn(end, scan.nextEntry(), scan.nextIndex() <= applied);
         LOG.warn("{}: removed an incomplete entry at {}", path, end);
         rewrite(end, end);
-        return scan.next();
+        return scan.nextIndex();
     }
 
     /** The position at which a scan has stopped: the next index, its offset in the file, and the entry there. */
-    private record Scan(long next, int end, Entry following) {}
+    private record Scan(long nextIndex, int endOffset, Entry nextEntry) {}
 
-    /** Reads the intact entries up to an index. They are parsed only for a visitor. */
-    private Scan scan(long lastMax, @Nullable Visitor visitor) throws IOException {
+    /** Scans up to {@code lastIndex} or the first damaged entry. Entries are parsed only if there is a visitor. */
+    private Scan scan(long lastIndex, @Nullable Visitor visitor) throws IOException {
         long next = firstIndexOf(path);
         int end = HEADER_BYTES;
         Entry entry = checkEntry(end);
-        while (entry.isIntact() && next <= lastMax) {
+        while (entry.isIntact() && next <= lastIndex) {
             if (visitor != null) {
                 visitor.accept(parse(end, entry));
             }

@@ -38,18 +38,18 @@ final class RaftPeerReconnector implements AutoCloseable {
     /** The number of consecutive failed probes of each member. Confined to the thread that calls {@link #check}. */
     private final Map<RaftPeerId, Integer> failedProbes = new HashMap<>();
 
-    /** @param division is empty until the member has a Raft log */
+    /** Starts the probe thread. The division is empty until the member has a Raft log. */
     void start(Supplier<Optional<RaftServer.Division>> division) {
         Thread.ofPlatform().daemon().name("synap-raft-reconnect").start(() -> {
             try {
                 while (!closing.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
                     try {
                         division.get().ifPresent(this::check);
-                    } catch (RuntimeException notRunning) {
-                        LOG.debug("Ratis does not report its role while it starts or stops", notRunning);
+                    } catch (RuntimeException e) {
+                        LOG.debug("Ratis does not report its role while it starts or stops", e);
                     }
                 }
-            } catch (InterruptedException stopping) {
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
@@ -82,8 +82,8 @@ final class RaftPeerReconnector implements AutoCloseable {
             return self.getLeaderId() == null;
         }
         return self.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .anyMatch(each -> each.getId().getId().equals(peer.toByteString())
-                        && each.getLastRpcElapsedTimeMs() > SILENCE_MILLIS_MAX);
+                .anyMatch(follower -> follower.getId().getId().equals(peer.toByteString())
+                        && follower.getLastRpcElapsedTimeMs() > SILENCE_MILLIS_MAX);
     }
 
     private static boolean probe(RaftPeer peer, boolean isLeader) {
@@ -91,18 +91,19 @@ final class RaftPeerReconnector implements AutoCloseable {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
             return true;
-        } catch (ConnectException refused) {
-            // The network works. An appender retries by itself, but vote requests wait for gRPC's reconnect backoff.
+        } catch (ConnectException e) {
+            // A refused connection counts as reachable for a leader, whose log appender reconnects by itself. A
+            // candidate needs a reset, because its vote requests would wait for gRPC's reconnect backoff.
             return isLeader;
-        } catch (IOException unreachable) {
-            LOG.debug("{} is unreachable: {}", member, unreachable.toString());
+        } catch (IOException e) {
+            LOG.debug("{} is unreachable: {}", member, e.toString());
             return false;
         }
     }
 
     private static void reconnect(RaftServer.Division self, RaftPeerId peer) {
         LOG.info("{} is reachable again, so this member reconnects to it", ClusterMember.name(peer));
-        // With the interrupt status set, Ratis cancels the calls at once. It would wait three seconds for each channel.
+        // The interrupt makes Ratis cancel pending RPCs instead of waiting three seconds for each channel.
         Thread.currentThread().interrupt();
         try {
             RaftTransport.unguarded(self).getProxies().resetProxy(peer);

@@ -18,7 +18,7 @@ final class RaftTransport implements RpcType {
     /** The key of the {@link RaftTermGuard} in Ratis' parameters. */
     static final String GUARD = "synap.term-guard";
 
-    /** The transport of Ratis behind the guard. */
+    /** Returns Ratis' gRPC transport without the {@link RaftTermGuard} proxy. */
     static GrpcServicesImpl unguarded(RaftServer.Division member) {
         return (GrpcServicesImpl)
                 ((RaftTermGuard.GuardedTransport) member.getRaftServer().getServerRpc()).unguarded();

@@ -22,35 +22,40 @@ public final class PrimaryHandshakeProbe {
     public static boolean probe(
             ReplicationLink link, ReplicationStorage storage, ReplicaOptions options, ReplicationClocks clocks)
             throws IOException {
-        StorageManifest primary = fetchManifest(
+        ReplicationMessage.Welcome welcome = performHandshake(
                 link,
                 new ReplicaHandshake(storage, options),
                 options.replicaOf().replacesUnrelatedData(),
                 clocks.nanos());
-        return storage.manifest().manifest().descendsFrom(primary.history().id());
+        return storage.manifest()
+                .manifest()
+                .descendsFrom(welcome.manifest().history().id());
     }
 
     /**
-     * Checks that the other server continues the history of a directory that cannot be loaded, and has at least the operations of its
-     * newest snapshot. Closes the link.
+     * Checks that the primary continues the history of a damaged replica, and has at least the operations of the
+     * replica's newest snapshot. Closes the link.
      *
-     * @throws IOException if it does not; the message says why
+     * @return the primary's current sequences
+     * @throws IOException if the check fails; the message says why
      */
-    public static void ensureContinues(
-            ReplicationLink link, StorageManifest own, ReplicaOptions options, LongSupplier nanos) throws IOException {
-        ShardSequenceVector known = own.snapshots().isEmpty()
+    public static ShardSequenceVector ensureContinuesHistory(
+            ReplicationLink link, StorageManifest manifest, ReplicaOptions options, LongSupplier nanos)
+            throws IOException {
+        ShardSequenceVector snapshotSequences = manifest.snapshots().isEmpty()
                 ? ShardSequenceVector.ZERO
-                : own.snapshots().getFirst().sequences();
-        // The times are unknown. With the maximum, the primary takes none of its operations for a divergent one.
-        ReplicaHandshake handshake =
-                new ReplicaHandshake(() -> new ReplicaHandshake.Position(own, known, _ -> Long.MAX_VALUE), options);
-        if (!fetchManifest(link, handshake, false, nanos)
-                .continues(own.history().id(), known)) {
+                : manifest.snapshots().getFirst().sequences();
+        // The replica's timestamps are unknown. The maximum value disables the primary's divergence check.
+        ReplicaHandshake handshake = new ReplicaHandshake(
+                () -> new ReplicaHandshake.Position(manifest, snapshotSequences, _ -> Long.MAX_VALUE), options);
+        ReplicationMessage.Welcome welcome = performHandshake(link, handshake, false, nanos);
+        if (!welcome.manifest().continues(manifest.history().id(), snapshotSequences)) {
             throw new IOException("its data does not continue the history of this replica");
         }
+        return welcome.completeAt();
     }
 
-    private static StorageManifest fetchManifest(
+    private static ReplicationMessage.Welcome performHandshake(
             ReplicationLink link, ReplicaHandshake handshake, boolean replaces, LongSupplier nanos) throws IOException {
         Thread waitingThread = Thread.currentThread();
         long start = nanos.getAsLong();
@@ -72,7 +77,7 @@ public final class PrimaryHandshakeProbe {
                         throw new IOException(reason);
                     case ReplicationMessage.Welcome accepted -> {
                         handshake.check(accepted);
-                        return accepted.manifest();
+                        return accepted;
                     }
                     default -> throw new IOException("it has sent an unexpected message");
                 }

@@ -15,9 +15,9 @@ import java.util.stream.IntStream;
  */
 final class ReplicaHandshake {
     /**
-     * The data that the replica reports.
+     * The replication position that the replica reports to the primary.
      *
-     * @param times the time of the last operation of each shard
+     * @param times the timestamp of the last operation of each shard
      */
     record Position(StorageManifest manifest, ShardSequenceVector sequences, IntToLongFunction times) {}
 

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A socket that never answers has the port of the third member at first. Its connections stay silent when that member starts. */
+/**
+ * Simulates a partition with a socket that listens on the third member's port and never responds. Its connections stay
+ * open and silent after that member has started.
+ */
 @Tag("ci")
 @Timeout(120)
 final class RaftPeerReconnectorTest {

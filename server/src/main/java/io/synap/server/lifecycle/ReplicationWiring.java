@@ -54,24 +54,24 @@ final class ReplicationWiring {
                 restart));
     }
 
-    /** Returns whether a standalone replica whose start has failed can start again, see {@link ReplicaDataQuarantine#repair}. */
+    /** Quarantines the damaged data of a standalone replica after a failed start. Returns whether it can start. */
     static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
         if (config.cluster().enabled()
-                || !(failure instanceof UnusableDataDirectoryException refused && refused.isDamage())) {
+                || !(failure instanceof UnusableDataDirectoryException unusable && unusable.isDamage())) {
             return false;
         }
         DiskFileStore files = new DiskFileStore();
         Path directory = config.persistence().dir();
-        ReplicaOfState following = ReplicaOfState.load(
+        ReplicaOfState replicaOf = ReplicaOfState.load(
                 files, directory, config.replication().follow().orElse(""));
-        if (following.isPrimary() || !ReplicaOfState.wasReplica(files, directory)) {
+        if (replicaOf.isPrimary() || !ReplicaOfState.wasReplica(files, directory)) {
             return false;
         }
         TlsWiring tls = TlsWiring.load(config.tls());
         Vertx vertx = EventLoopFactory.startForReplicas(config.server());
         try {
             return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), clock)
-                    .repair(directory, following, failure);
+                    .repair(directory, replicaOf, failure);
         } finally {
             tls.close();
             var _ = vertx.close();

@@ -170,7 +170,7 @@ public final class SynapServer {
         return startOrRepair(loaded, ClusterStrategy.DEFAULT);
     }
 
-    /** The other members of a cluster, or the primary of a replica, replace what is damaged here. */
+    /** Starts the server. A member or replica with damaged data quarantines it, and starts again for a full sync. */
     static SynapServer startOrRepair(LoadedConfig loaded, ClusterStrategy strategy) throws IOException {
         Clock clock = Clock.systemUTC();
         try {

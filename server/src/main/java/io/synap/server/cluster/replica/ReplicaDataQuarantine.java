@@ -6,6 +6,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.PrimaryHandshakeProbe;
 import io.synap.replication.replica.ReplicaOptions;
@@ -23,45 +24,49 @@ import java.time.Clock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Quarantines the damaged data of a standalone replica, so that a full sync replaces it. Not for event loops, because it waits. */
+/** Quarantines the damaged data of a standalone replica, so that a full sync replaces it. It blocks on I/O. */
 public record ReplicaDataQuarantine(Vertx vertx, PeerTls tls, ReplicationSecret secret, Clock clock) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDataQuarantine.class);
 
     /**
-     * Changes nothing unless the primary answers and continues the replica's history, because the replica can have the only copy.
+     * Quarantines the data if the primary responds and continues the replica's history. Otherwise the directory is left
+     * unchanged, because it may hold the only copy.
      *
-     * @param damage the failure of the start
+     * @param damage the cause of the failed start
      * @return whether the replica can start
      */
-    public boolean repair(Path directory, ReplicaOfState following, Throwable damage) throws IOException {
+    public boolean repair(Path directory, ReplicaOfState replicaOf, Throwable damage) throws IOException {
         FileStore files = new DiskFileStore();
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            try (PrimaryConnector primary = new PrimaryConnector(vertx, tls, PeerAddress.parse(following.primary()))) {
-                StorageManifest own = ManifestFile.read(files, directory);
-                PrimaryHandshakeProbe.ensureContinues(primary.connect(), own, options(following), System::nanoTime);
-            } catch (IOException unconfirmed) {
+            ShardSequenceVector primarySequences;
+            try (PrimaryConnector primary = new PrimaryConnector(vertx, tls, PeerAddress.parse(replicaOf.primary()))) {
+                StorageManifest manifest = ManifestFile.read(files, directory);
+                primarySequences = PrimaryHandshakeProbe.ensureContinuesHistory(
+                        primary.connect(), manifest, probeOptions(replicaOf), System::nanoTime);
+            } catch (IOException e) {
                 LOG.error(
                         "this replica keeps its damaged data, because it cannot confirm that {} has a copy: {}",
-                        following.primary(),
-                        unconfirmed.getMessage());
+                        replicaOf.primary(),
+                        e.getMessage());
                 return false;
             }
-            // With the former completeAt, the folder "replaced" of an unfinished full sync stays.
-            FullSyncReceiver.quarantine(files, directory, following, clock);
+            // These sequences mark the empty directory as incomplete, so it cannot start as a primary.
+            FullSyncReceiver.quarantine(
+                    files, directory, replicaOf.afterFullSync(primarySequences.max(replicaOf.completeAt())), clock);
         }
         LOG.warn(
                 "this replica copies the data of {} again, and keeps its former files in a folder {}*: {}",
-                following.primary(),
+                replicaOf.primary(),
                 FullSyncReceiver.DAMAGED,
                 String.valueOf(damage.getMessage()).lines().findFirst().orElse(""));
         return true;
     }
 
-    /** The name is random, because the primary can still list the connection of the last run. */
-    private ReplicaOptions options(ReplicaOfState following) {
+    /** The probe uses a random replica name, because the primary may still list the previous connection. */
+    private ReplicaOptions probeOptions(ReplicaOfState replicaOf) {
         SecureRandom random = new SecureRandom();
         String name = ReplicationHistoryId.random(random).toString();
         return new ReplicaOptions(
-                secret, name, new ClientPorts(0, 0), name, following, FeatureLevel.MAX, clock, random, () -> {});
+                secret, name, new ClientPorts(0, 0), name, replicaOf, FeatureLevel.MAX, clock, random, () -> {});
     }
 }

@@ -317,14 +317,22 @@ public final class ReplicationService implements ReplicationAdmin {
             node.become(ReplicationRole.LOADING);
         }
         try {
-            dependencies
-                    .persistence()
-                    .storeReplicaOfState(
-                            dependencies.persistence().replicaOfState().withPrimary(address.toString(), replace));
+            storePrimary(address.toString(), replace);
         } catch (IOException e) {
             dependencies.restart().run();
             throw e;
         }
+    }
+
+    /** Stores the address of the primary; an empty address makes this server a primary. */
+    private void storePrimary(String address, boolean replace) throws IOException {
+        ReplicationPersistence persistence = dependencies.persistence();
+        ReplicaOfState state = persistence.replicaOfState();
+        if (node.role() == ReplicationRole.REPLICA) {
+            // The replica has caught up, possibly without reaching the sequences that it loaded at startup.
+            state = state.afterFullSync(state.completeAt().min(persistence.applied()));
+        }
+        persistence.storeReplicaOfState(state.withPrimary(address, replace));
     }
 
     private static SynapException cannotFollow(PeerAddress address, IOException reason) {
@@ -350,7 +358,7 @@ public final class ReplicationService implements ReplicationAdmin {
             throw new SynapException(
                     ErrorCode.STARTING,
                     "the copy of the primary's data is not complete, so this server cannot replace it; the folder"
-                            + " replaced in its data folder has the data that it had before, if any");
+                            + " replaced or damaged-… in its data folder has the data that it had before, if any");
         }
         link.close();
         if (closed || node.role() != ReplicationRole.REPLICA) {
@@ -365,10 +373,7 @@ public final class ReplicationService implements ReplicationAdmin {
                     persistence.promote().id());
             // This is the commit point: after an earlier crash the server restarts as a replica, after a later one as a
             // primary.
-            dependencies
-                    .persistence()
-                    .storeReplicaOfState(
-                            dependencies.persistence().replicaOfState().withPrimary("", false));
+            storePrimary("", false);
             node.setPrimaryAddress(null);
             node.time().promote();
             node.become(ReplicationRole.PRIMARY);

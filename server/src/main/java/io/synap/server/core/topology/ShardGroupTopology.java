@@ -143,7 +143,7 @@ public final class ShardGroupTopology {
         return unlistedGroup;
     }
 
-    /** A spare sets this too, although it never calls {@link #setGroups}. */
+    /** Sets {@link #unlistedGroup}. It is separate from {@link #setGroups}, which a spare never calls. */
     public void setUnlistedGroup(int group) {
         unlistedGroup = group;
     }

@@ -12,6 +12,7 @@ import io.lettuce.core.masterreplica.MasterReplica;
 import io.lettuce.core.masterreplica.StatefulRedisMasterReplicaConnection;
 import io.synap.client.SynapClient;
 import io.synap.client.kv.BlockingKv;
+import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.server.Eventually;
@@ -46,6 +47,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ReplicationServerTest {
+    private static final String THROTTLED = "replication.bytes_per_second_max=60000";
+
     @TempDir
     Path folder;
 
@@ -139,11 +142,7 @@ class ReplicationServerTest {
         two.close();
         one.close();
         Path data = folder.resolve("two");
-        Path snapshot = ManifestFile.read(new DiskFileStore(), data)
-                .snapshots()
-                .getFirst()
-                .path(data);
-        Files.writeString(snapshot, "damaged");
+        Path snapshot = damageSnapshot(data);
 
         assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
         try (var _ = TestServer.restarting(folder.resolve("empty"), port)) {
@@ -158,7 +157,86 @@ class ReplicationServerTest {
         assertThat(data).isDirectoryRecursivelyContaining("glob:**/damaged-*/" + snapshot.getFileName());
     }
 
-    /** Starts the second server as the program does, which includes the repair of damage. */
+    @Test
+    void quarantinedReplicaIsIncompleteUntilItsFullSyncEnds() throws IOException {
+        // The first sync from an empty primary is complete at sequence 0.
+        one.close();
+        two.close();
+        one = TestServer.restarting(folder.resolve("empty"), THROTTLED);
+        String follow = "replication.follow=" + one.address();
+        startSecond(follow);
+        two.awaitCopyOf(one);
+        one.redis("SET", "a", "1");
+        two.awaitCopyOf(one);
+        assertThat(two.redis("SAVE")).isEqualTo("OK");
+        two.close();
+        damageSnapshot(folder.resolve("two"));
+        writeSlowValue();
+        assertThat(one.redis("SAVE")).isEqualTo("OK");
+
+        startSecond(follow);
+
+        assertSecondIsIncomplete();
+    }
+
+    @Test
+    void replicaThatLosesItsStateFileBeforeCatchingUpStaysIncomplete() throws IOException {
+        one.close();
+        two.close();
+        one = TestServer.restarting(folder.resolve("one"), THROTTLED);
+        assertThat(one.redis("SAVE")).isEqualTo("OK");
+        writeSlowValue();
+        String follow = "replication.follow=" + one.address();
+        startSecond(follow);
+        Eventually.until(() ->
+                two.ask("GET /api/v1/replication").at("/primary/stage").asText().equals("streaming"));
+        two.close();
+        Files.delete(folder.resolve("two/REPLICA"));
+
+        startSecond(follow);
+
+        assertSecondIsIncomplete();
+        assertThat(folder.resolve("two/replaced/MANIFEST")).exists();
+
+        one.close();
+        one = TestServer.restarting(folder.resolve("one"));
+        startSecond("replication.follow=" + one.address());
+        two.awaitCopyOf(one);
+        assertThat(two.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+        two.close();
+        assertThat(BackupCreator.create(folder.resolve("two"), new DiskFileStore(), folder.resolve("promoted"))
+                        .describe())
+                .endsWith("verified");
+    }
+
+    /** Writes a value that a throttled primary cannot send within the test's timeout. */
+    private void writeSlowValue() {
+        assertThat(one.redis("SET", "large", "x".repeat(8_000_000))).isEqualTo("OK");
+    }
+
+    /** Checks that the second server's data cannot be read, promoted or backed up as complete, and stops that server. */
+    private void assertSecondIsIncomplete() throws IOException {
+        assertThat(two.redis("GET", "a")).asString().contains("LOADING");
+        for (String request :
+                List.of("GET /health/ready", "POST /api/v1/replication/promote", "POST /api/v1/backups?name=b")) {
+            assertThat(two.ask(request).path("http_status").asInt()).as(request).isEqualTo(503);
+        }
+        two.close();
+        assertThat(BackupCreator.create(folder.resolve("two"), new DiskFileStore(), folder.resolve("backup"))
+                        .describe())
+                .contains("INCOMPLETE");
+        assertThat(catchThrowable(this::startSecond)).hasMessageContaining("incomplete copy");
+    }
+
+    private static Path damageSnapshot(Path data) throws IOException {
+        Path snapshot = ManifestFile.read(new DiskFileStore(), data)
+                .snapshots()
+                .getFirst()
+                .path(data);
+        return Files.writeString(snapshot, "damaged");
+    }
+
+    /** Starts the second server like the main program, which quarantines damaged data. */
     private void startSecond(String... settings) throws IOException {
         two = TestServer.restarting(
                 config -> SynapServer.start(LoadedConfig.of(config)), folder.resolve("two"), settings);
