@@ -12,7 +12,9 @@ import io.synap.protocol.operation.OperationFlags;
  *     before
  */
 public record EngineOptions(long hashSeed, LruLfuMode lfuMode, int valueBytesMax) {
-    /** No overshoot creates a value or message that is larger than the settings of a server can allow. */
+    /**
+     * The cap on an overshoot. It equals the highest value or message size limit that a server can be configured with.
+     */
     private static final int OVERSHOOT_BYTES_LIMIT = 64 << 20;
 
     /** The largest allowed {@code valueBytesMax}: 512 MiB. */
@@ -25,12 +27,12 @@ public record EngineOptions(long hashSeed, LruLfuMode lfuMode, int valueBytesMax
         }
     }
 
-    /** A size limit plus the size of one stored value, for a write that follows others in its transaction or script. */
+    /** Returns a size limit raised by one maximum-size value, for a write that follows another in its transaction. */
     public static int withOvershoot(int bytesMax, int valueBytesMax) {
         return Math.max(bytesMax, (int) Math.min(OVERSHOOT_BYTES_LIMIT, (long) bytesMax + valueBytesMax));
     }
 
-    /** The longest value that an operation may create. */
+    /** Returns the maximum size of a value that this operation may create. */
     static int valueLimit(long operation, int valueBytesMax) {
         return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS)
                 ? withOvershoot(valueBytesMax, valueBytesMax)

@@ -150,6 +150,11 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return backlog.bytes();
     }
 
+    /** An upper bound on the payload size of the queued messages. It is not part of the replicated state. */
+    public int largestPayloadBytes() {
+        return backlog.largestPayloadBytes;
+    }
+
     /** The logical bytes of its messages, dead letters and indexes. */
     public long usedBytes() {
         return backlog.usedBytes() + deadLetters.usedBytes() + dedup.usedBytes();
@@ -226,7 +231,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return (depthMax > 0 && depth() + extraMessages >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
     }
 
-    /** Whether it holds more than its max_depth or max_bytes. */
+    /** Whether the queue exceeds its max_depth or max_bytes. */
     public boolean exceedsBounds() {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);

@@ -31,6 +31,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     private final long[] counts = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
+
+    /** See {@link Queue#largestPayloadBytes}. */
+    int largestPayloadBytes;
+
     /** Whether a message has become READY since the last {@link #takeBecameReady}. */
     private boolean becameReady;
 
@@ -346,6 +350,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     private void store(long message) {
+        largestPayloadBytes = Math.max(size() == 0 ? 0 : largestPayloadBytes, QueueMessageBlock.payloadLength(message));
         byteCounter.put(messages, QueueMessageBlock.id(message), message);
         long size = QueueMessageBlock.bytes(message);
         bytes += size;

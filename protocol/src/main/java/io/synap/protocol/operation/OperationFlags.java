@@ -27,8 +27,9 @@ public final class OperationFlags {
     public static final int IN_SESSION = 1 << 10;
 
     /**
-     * The operation follows a write of its transaction or script, which a refusal would leave incomplete. QUEUE_PUBLISH ignores the
-     * capacity of the queue. An operation on a key has a higher value limit, which does not concern replay.
+     * The operation may exceed limits, because a refusal would leave its transaction or script partially applied.
+     * QUEUE_PUBLISH ignores the queue capacity. A key operation gets a higher value size limit; replay checks no value
+     * sizes.
      */
     public static final int OVERSHOOTS = 1 << 11;
 

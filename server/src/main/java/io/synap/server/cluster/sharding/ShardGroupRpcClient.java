@@ -320,11 +320,14 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     @Override
     public <T> CompletionStage<T> start(Job<T> job) {
-        return startWithin(LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
+        return startWithTimeout(LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
     }
 
-    /** The wait for a thread and the retries of all steps share the timeout. After it, each step has one attempt. */
-    <T> CompletionStage<T> startWithin(long millis, Job<T> job) {
+    /**
+     * Starts a job whose queueing time and retries share one deadline. After the deadline, each remaining query is
+     * attempted once.
+     */
+    <T> CompletionStage<T> startWithTimeout(long millis, Job<T> job) {
         return submit(jobs, millis, job);
     }
 

@@ -214,17 +214,18 @@ public final class CommandExecutor {
     }
 
     /**
-     * Decides whether a numbered request is remembered if it changes nothing. A first attempt needs that too: the retry of a delete that
-     * found no key would remove the value of the write that was pipelined behind it. Only {@code limit.take} is exempt.
+     * Decides whether the session records a numbered request that is a no-op. First attempts are recorded too;
+     * otherwise the retry of a delete that found no key would remove the value of a write pipelined behind it. Only
+     * {@code limit.take} is exempt.
      *
      * @param command the command of the request, or the Redis command that it carries
      */
     public static void classifyNoOps(PendingReply reply, CommandSpec command) {
         if (reply.session != null) {
             // A rate limiter must refuse without a log record, and a second evaluation removes no data.
-            boolean isPolled = command.name().equals("limit.take");
+            boolean isRateLimit = command.name().equals("limit.take");
             reply.session.forgetsNoOps(
-                    !command.mayWrite() || (isPolled && reply.attempt.isFirst() && !reply.isFailoverRetry()));
+                    !command.mayWrite() || (isRateLimit && reply.attempt.isFirst() && !reply.isFailoverRetry()));
         }
     }
 

@@ -64,7 +64,7 @@ public final class IdempotentRequestExecutor {
         int index = Long.numberOfTrailingZeros(lockedShards);
         access.bindSession(null);
         access.begin(lockedShards, mayExpand);
-        ShardTransaction own = access.transaction();
+        ShardTransaction transaction = access.transaction();
         try {
             if (session == null) {
                 return work.get();
@@ -83,30 +83,33 @@ public final class IdempotentRequestExecutor {
             byte[] reply = new byte[0];
             try {
                 reply = work.get();
-                if (own.wasPaused) {
+                if (transaction.wasPaused) {
                     session.markDecided();
-                    own.completion = later -> completeSuspended(index, session, command, later);
-                } else if (!own.hasWritten() && access.lateAttempts().remembersNoOps(session) && isFinal.test(reply)) {
+                    transaction.onSuspendedScriptEnd =
+                            scriptReply -> completeSuspended(index, session, command, scriptReply);
+                } else if (!transaction.hasWritten()
+                        && access.lateAttempts().remembersNoOps(session)
+                        && isFinal.test(reply)) {
                     access.ensureServing();
                     remembersNoOp = true;
                 }
                 return reply;
             } finally {
-                if (remembersNoOp || (own.hasWritten() && !own.wasPaused)) {
+                if (remembersNoOp || (transaction.hasWritten() && !transaction.wasPaused)) {
                     session.markDecided();
                     var _ = access.writeTo(index, operation(session, command, reply), ShardAccessor.noSink());
                 }
             }
         } finally {
-            if (!own.wasPaused) {
+            if (!transaction.wasPaused) {
                 access.commit();
             }
         }
     }
 
-    private void completeSuspended(int index, IdempotencySequencer request, String command, byte[] reply) {
+    private void completeSuspended(int index, IdempotencySequencer session, String command, byte[] reply) {
         try {
-            var _ = access.writeTo(index, operation(request, command, reply), ShardAccessor.noSink());
+            var _ = access.writeTo(index, operation(session, command, reply), ShardAccessor.noSink());
         } finally {
             access.commit();
         }

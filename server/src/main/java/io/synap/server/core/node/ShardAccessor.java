@@ -205,7 +205,7 @@ public final class ShardAccessor {
                                 > node.engine().valueBytesMax());
     }
 
-    /** The size limit of a message or event for the present command, see {@link ShardTransaction#followsWrite}. */
+    /** Returns the message size limit for the current command; see {@link ShardTransaction#followsWrite}. */
     public int messageLimit(int bytesMax) {
         return transaction.followsWrite()
                 ? EngineOptions.withOvershoot(bytesMax, node.engine().valueBytesMax())

@@ -47,6 +47,10 @@ public final class ShardTransaction {
     /** A command on up to this many keys holds all their shards at once. One on more keys may yield to other clients instead. */
     public static final int ATOMIC_KEYS_MAX = 1024;
 
+    public static final String UNDELIVERED_EVENTS_MESSAGE =
+            "the command could remove events whose read was refused (pending_max, memory.max);"
+                    + " acknowledge pending events first";
+
     private static final int OVERSHOOT_MAX = 16;
 
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
@@ -113,15 +117,15 @@ public final class ShardTransaction {
     /** See {@link #ensureKeepsUndelivered}. */
     private @Nullable SynapException refusedReceive;
 
-    /** See {@link #noteUnreadRoom}. */
-    final Set<Bytes> unreadRooms = new HashSet<>();
+    /** See {@link #noteRefusedRead}. */
+    final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
 
     /** See {@link #followsWrite}. */
     private boolean followsWrite;
 
     private boolean hasQueueOvershoot;
 
-    /** The commands that have started above the {@link TransactionSizeLimit}. */
+    /** The number of commands that were admitted above the {@link TransactionSizeLimit}. */
     private int commandsAboveLimit;
 
     /** See {@link #allowSuspension}. */
@@ -129,7 +133,7 @@ public final class ShardTransaction {
 
     /** See {@link #completeSuspended}. */
     @Nullable
-    Consumer<byte[]> completion;
+    Consumer<byte[]> onSuspendedScriptEnd;
 
     private boolean hasOtherEffects;
     // The address range that was passed to borrow().
@@ -147,7 +151,10 @@ public final class ShardTransaction {
     }
 
     /**
-     * @param addsData whether the command can store what an earlier one has removed. A few of those may start above the limit
+     * Admits a write command against the transaction size limit.
+     *
+     * @param addsData whether the command adds data. A few such commands are admitted above the limit, because they may
+     *     store data that an earlier command has removed
      * @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if the command may not write
      */
     void ensureCapacity(TransactionSizeLimit limit, boolean addsData) {
@@ -230,7 +237,7 @@ public final class ShardTransaction {
     }
 
     /** Whether {@link #restrictTo} allows a shard. */
-    public boolean mayUse(int shard) {
+    public boolean isShardAllowed(int shard) {
         return (locks.allowed & 1L << shard) != 0;
     }
 
@@ -286,8 +293,8 @@ public final class ShardTransaction {
     }
 
     /**
-     * Whether an earlier command has written. The present one may then overshoot size limits and the capacity of a queue, because a
-     * refusal would lose what the earlier one has removed.
+     * Whether an earlier command has written. The current command may then overshoot size limits and queue capacity,
+     * because a refusal would lose any data that the earlier command has removed.
      */
     public boolean followsWrite() {
         return followsWrite;
@@ -302,7 +309,10 @@ public final class ShardTransaction {
         return hasQueueOvershoot;
     }
 
-    /** Lets a script pause the transaction of an {@link IdempotentRequestExecutor} whose only work it is. */
+    /**
+     * Sets whether a script may pause this transaction. That is allowed if the script is the only command of an {@link
+     * IdempotentRequestExecutor} request.
+     */
     public void allowSuspension(boolean allows) {
         allowsSuspension = allows;
     }
@@ -312,13 +322,13 @@ public final class ShardTransaction {
     }
 
     /**
-     * Ends the enclosing transaction of a script that was suspended in a session.
+     * Logs the reply of a script that was suspended in an idempotency session, and commits the enclosing transaction.
      *
-     * @param reply the reply to a retry; empty for RESULT_FORGOTTEN
+     * @param reply the reply to store for retries; if it is empty, they get RESULT_FORGOTTEN
      */
     public void completeSuspended(byte[] reply) {
         restrictTo(ANY_SHARD);
-        Objects.requireNonNull(completion).accept(reply);
+        Objects.requireNonNull(onSuspendedScriptEnd).accept(reply);
     }
 
     /**
@@ -366,16 +376,16 @@ public final class ShardTransaction {
         }
     }
 
-    /** Notes that a group has not got its events of a room, because its read was refused for capacity. */
-    public void noteUnreadRoom(NativeRange room) {
+    /** Records that a consumer group's read of this room was refused for capacity. */
+    public void noteRefusedRead(NativeRange room) {
         if (depth > 0 && (dryRun == null || !dryRun.isDependent())) {
-            unreadRooms.add(Bytes.of(room));
+            roomsWithRefusedRead.add(Bytes.of(room));
         }
     }
 
-    /** See {@link #noteUnreadRoom}. */
-    public boolean isUnreadRoom(NativeRange room) {
-        return !unreadRooms.isEmpty() && unreadRooms.contains(Bytes.of(room));
+    /** See {@link #noteRefusedRead}. */
+    public boolean hasRefusedRead(NativeRange room) {
+        return !roomsWithRefusedRead.isEmpty() && roomsWithRefusedRead.contains(Bytes.of(room));
     }
 
     /**
@@ -383,7 +393,7 @@ public final class ShardTransaction {
      *     that the receive did not deliver
      */
     void ensureKeepsUndelivered(long operation) {
-        if (refusedReceive == null) {
+        if (refusedReceive == null && roomsWithRefusedRead.isEmpty()) {
             return;
         }
         byte type = EncodedOperation.type(operation);
@@ -393,7 +403,15 @@ public final class ShardTransaction {
                 || type == OperationType.ROOM_DELETE
                 || type == OperationType.QUEUE_PURGE
                 || type == OperationType.QUEUE_DELETE) {
-            throw refusedReceive;
+            // A read of several rooms skips a full group without an error.
+            if (refusedReceive == null
+                    && roomsWithRefusedRead.contains(Bytes.of(RawMemory.toArray(
+                            EncodedOperation.key(operation), EncodedOperation.keyLength(operation))))) {
+                refusedReceive = new SynapException(ErrorCode.LIMIT_REACHED, UNDELIVERED_EVENTS_MESSAGE);
+            }
+            if (refusedReceive != null) {
+                throw refusedReceive;
+            }
         }
     }
 
@@ -455,11 +473,11 @@ public final class ShardTransaction {
         failedScriptRead = null;
         refusedReceive = null;
         refusesWrites = false;
-        unreadRooms.clear();
+        roomsWithRefusedRead.clear();
         followsWrite = false;
         commandsAboveLimit = 0;
         allowsSuspension = false;
-        completion = null;
+        onSuspendedScriptEnd = null;
         borrowedEnd = 0;
         hasOtherEffects = false;
         chunkPosition = firstChunk.address();

@@ -146,7 +146,7 @@ public final class TransactionDryRun implements AutoCloseable {
         return isDependent;
     }
 
-    /** Lets the refusal of the present command count, although an earlier command has used one of its names. */
+    /** Makes a refusal of the current command abort the transaction, even if the command is dependent. */
     public void markIndependent() {
         isDependent = false;
     }
@@ -241,7 +241,7 @@ public final class TransactionDryRun implements AutoCloseable {
         Queue queue = type == OperationType.QUEUE_PUBLISH || (type == OperationType.QUEUE_REDRIVE && !isDependent)
                 ? shard.queues().find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
                 : null;
-        // A dependent publish may overshoot the capacity of a queue, unless that is exceeded already.
+        // A dependent publish may overshoot the queue capacity, unless the queue is already over capacity.
         ErrorCode rejection = queue == null || (isDependent && !queue.exceedsBounds())
                 ? null
                 : messages.computeIfAbsent(queue, PlannedMessages::new).add(operation, access.now());
@@ -274,6 +274,6 @@ public final class TransactionDryRun implements AutoCloseable {
     @Override
     public void close() {
         access.transaction.dryRun = null;
-        access.transaction.unreadRooms.clear();
+        access.transaction.roomsWithRefusedRead.clear();
     }
 }

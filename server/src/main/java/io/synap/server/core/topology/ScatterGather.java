@@ -44,7 +44,7 @@ public interface ScatterGather {
         T run(Shards shards) throws IOException, InterruptedException;
     }
 
-    /** Asks the leaders. All steps of a job share one timeout, which begins when the job is started. */
+    /** Queries the shard group leaders. All queries of a job share one deadline, counted from its submission. */
     @FunctionalInterface
     interface Shards {
         /**
@@ -83,7 +83,7 @@ public interface ScatterGather {
      */
     DataInputStream call(int group, String rpcName, byte[] request) throws IOException;
 
-    /** As {@link Shards#query}, with a timeout of its own. It blocks. */
+    /** Like {@link Shards#query}, but with a separate timeout instead of the job's deadline. This call blocks. */
     List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
             throws IOException, InterruptedException;
 }

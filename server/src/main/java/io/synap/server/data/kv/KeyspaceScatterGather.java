@@ -146,7 +146,8 @@ public final class KeyspaceScatterGather {
             }
             Supplier<byte[]> attempt = RpcAttempts.newRequest();
             try {
-                // The timeout of the job ends before the deadlines, so a flush could follow its error.
+                // Use a separate timeout. The job's timeout expires before the flush deadlines, so a flush could still
+                // be applied after the client has received the error.
                 return sum(accessor.groups().scatterGather().gather(FLUSH, -1L, () -> {
                     ByteArrayOutputStream request = new ByteArrayOutputStream();
                     request.writeBytes(attempt.get());

@@ -20,7 +20,7 @@ public final class QueueBatchReceiver {
     private final QueueService queueService;
     private final QueueMessageCopyBuffer messages;
     private final long replyBytes;
-    private final int stepMessagesMax;
+    private final long messageBytesMax;
 
     /**
      * Creates a receiver.
@@ -32,7 +32,7 @@ public final class QueueBatchReceiver {
         this.queueService = queueService;
         this.messages = new QueueMessageCopyBuffer(queueService);
         this.replyBytes = replyBytes;
-        this.stepMessagesMax = Math.clamp(4 * replyBytes / messageBytesMax, 1, STEP_MESSAGES_MAX);
+        this.messageBytesMax = messageBytesMax;
     }
 
     public QueueService queueService() {
@@ -51,6 +51,9 @@ public final class QueueBatchReceiver {
      */
     public int receive(NativeRange queue, NativeRange consumer, int messagesMax, long leaseMillis, boolean noAck) {
         messages.clear();
+        // A stored message can exceed the size limit after an overshoot, or after the limit was lowered.
+        long largestBytes = Math.max(messageBytesMax, messagesMax > 1 ? queueService.largestPayloadBytes(queue) : 0);
+        int stepMessagesMax = Math.clamp(4 * replyBytes / largestBytes, 1, STEP_MESSAGES_MAX);
         while (true) {
             int step = Math.min(messagesMax - messages.count(), stepMessagesMax);
             OperationOutcome outcome;

@@ -189,7 +189,10 @@ public final class QueueService {
         return outcome;
     }
 
-    /** Jobs record a refused message as a failed run, so internal queues keep their limits. */
+    /**
+     * Whether a publish may exceed the queue capacity. Internal queues keep their limits, because the job scheduler
+     * records a refused message as a failed run.
+     */
     private boolean mayOvershoot(long operation) {
         return access.transaction().followsWrite()
                 && access.mayUseLevel(OperationType.QUEUE_OVERSHOOT_LEVEL)
@@ -411,6 +414,16 @@ public final class QueueService {
                 throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
             }
             reader.read(queue);
+        } finally {
+            access.close();
+        }
+    }
+
+    /** Returns {@link Queue#largestPayloadBytes}, or 0 if the queue does not exist. */
+    int largestPayloadBytes(NativeRange name) {
+        try {
+            Queue queue = access.open(name.address(), name.length()).queues().find(name.address(), name.length());
+            return queue == null ? 0 : queue.largestPayloadBytes();
         } finally {
             access.close();
         }

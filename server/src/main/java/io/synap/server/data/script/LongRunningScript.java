@@ -134,11 +134,13 @@ final class LongRunningScript {
         access.commit();
         if (inSession) {
             ScriptOutputBuffer result = interpreter.result();
-            // The code of an error could invite another retry, although the script has written.
-            boolean isKept = hasResult
+            // An error reply is not stored, because its code could mark it as retryable although the script has
+            // written.
+            boolean storesReply = hasResult
                     && result.length() <= IdempotencyLimits.RESULT_BYTES_MAX
                     && RawMemory.getByte(result.address()) != '-';
-            transaction.completeSuspended(isKept ? RawMemory.toArray(result.address(), result.length()) : new byte[0]);
+            transaction.completeSuspended(
+                    storesReply ? RawMemory.toArray(result.address(), result.length()) : new byte[0]);
         }
     }
 }

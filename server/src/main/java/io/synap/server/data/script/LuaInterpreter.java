@@ -336,7 +336,7 @@ public final class LuaInterpreter {
         LuaStackFrame frame = vm.frame();
         control.mayRefuseAllocation = false;
         frame.state = state;
-        control.calling = state;
+        control.callingCoroutine = state;
         try {
             return control.reason() == null ? callOrRaise(vm, builtin) : 0;
         } catch (ScriptOutputBuffer.Full | OutOfMemoryError e) {
@@ -354,7 +354,8 @@ public final class LuaInterpreter {
         LuaStackFrame frame = vm.frame();
         try {
             int results = vm.sandbox().call(builtin);
-            // The sandbox passes the command of a nested coroutine on to its parent.
+            // Only the top-level coroutine's builtin is retried here. For a nested coroutine, sandbox.lua retries the
+            // command in the parent.
             postponedBuiltin = results < 0 && frame.state == coroutine ? builtin : -1;
             return results;
         } catch (LuaError e) {

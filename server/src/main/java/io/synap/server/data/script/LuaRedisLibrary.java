@@ -26,7 +26,7 @@ final class LuaRedisLibrary {
     private boolean resp3;
     private int loggedLines;
 
-    /** Whether the last postponed command raises its error, as that of {@code redis.call} does. */
+    /** Whether the last postponed command came from {@code redis.call}, which raises error replies as Lua errors. */
     private boolean postponedRaises;
 
     /** The next byte of the reply that is being converted. */
@@ -35,7 +35,7 @@ final class LuaRedisLibrary {
     void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
         builtins.put("redis.call", frame -> call(frame, true));
         builtins.put("redis.pcall", frame -> call(frame, false));
-        builtins.put("own.raises", frame -> frame.push(postponedRaises));
+        builtins.put("own.postponed_raises", frame -> frame.push(postponedRaises));
         builtins.put("redis.acl_check_cmd", this::aclCheck);
         builtins.put("redis.setresp", this::setProtocol);
         builtins.put("redis.log", this::log);

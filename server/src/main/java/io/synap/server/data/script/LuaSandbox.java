@@ -47,7 +47,7 @@ final class LuaSandbox {
         builtinsByPath.put("own.caught", _ -> onErrorCaught());
         builtinsByPath.put("own.resume", _ -> frame.push(control.enterCoroutine(frame)));
         builtinsByPath.put("own.suspended", _ -> onCoroutineSuspended());
-        builtinsByPath.put("own.raise", _ -> raise());
+        builtinsByPath.put("own.raise_on_resume", _ -> raiseOnResume());
         builtinsByPath.put("own.guard", _ -> guard());
         builtinsByPath.put("own.compiled", LuaVarargStackCheck::patchChunk);
         builtinsByPath.put("own.registered", _ -> register());
@@ -183,8 +183,8 @@ final class LuaSandbox {
         return frame.top() - 1;
     }
 
-    /** Lets a coroutine raise the value with which it is resumed. */
-    private int raise() {
+    /** Makes a suspended coroutine raise its next resume value as an error. */
+    private int raiseOnResume() {
         control.raise(LuaCApi.toThread(frame.state, 1));
         return 0;
     }

@@ -22,6 +22,7 @@ import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.stats.SlowLog;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -39,6 +40,8 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     private static final Set<String> NOSCRIPT_COMMANDS =
             Set.of("client", "config", "script", "function", "monitor", "wait", "waitaof");
 
+    private static final Set<String> CONSUMER_COMMANDS = Set.of("qreceive", "qconsume", "qack", "qreject");
+
     private final RespEventLoop loop;
     private final ShardAccessor access;
     private final ScriptOutputBuffer replyBuffer = new ScriptOutputBuffer();
@@ -46,9 +49,13 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     private final ScriptExecutionControl control;
 
     private final ScriptQueueBackpressure backpressure;
-    private String script = "";
 
-    /** The arguments of the script's command. They are valid until it yields. */
+    /** The queues that this run has consumed from. Backpressure on them would stop the script that drains them. */
+    private final Set<Bytes> consumedQueues = new HashSet<>();
+
+    private String scriptName = "";
+
+    /** The arguments of the EVAL or FCALL request. Their memory is valid only until the script first yields. */
     private @Nullable RespArguments request;
 
     private @Nullable List<byte[]> requestCopy;
@@ -83,9 +90,10 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             boolean isReadOnly,
             int declaredSlot,
             boolean oneSlot) {
-        script = invocation.name();
+        scriptName = invocation.name();
         request = invocation.arguments();
         requestCopy = null;
+        consumedQueues.clear();
         slot = declaredSlot;
         requiresSingleSlot = oneSlot;
         caller = scriptCaller;
@@ -103,7 +111,10 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         return miss;
     }
 
-    /** The script's command, shortened as in the slow log. The first call must precede the script's first resumption. */
+    /**
+     * Returns the EVAL or FCALL arguments, truncated as in the slow log. The first call copies them, so it must come
+     * before a suspended script is resumed.
+     */
     List<byte[]> request() {
         if (requestCopy == null) {
             requestCopy = SlowLog.truncateArguments(Objects.requireNonNull(request));
@@ -142,7 +153,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             }
             slot = CrossSlotCheck.merge(slot, commandSlot);
         }
-        if (command.writes() && meetsBackpressure(command, arguments)) {
+        if (command.writes() && isRefusedByBackpressure(command, arguments)) {
             access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), false);
             return error("QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
         }
@@ -150,19 +161,31 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             return error("ERR the script was stopped");
         }
         hasWritten |= writes;
+        int operationsBefore = access.transaction().operations();
         long reply = capture(command, arguments, resp3);
-        if (access.transaction().hasQueueOvershoot()) {
-            backpressure.add(script, request(), Bytes.of(arguments.bytes(1)));
+        if (command.spec().family() == CommandFamily.QUEUE
+                && access.transaction().operations() != operationsBefore) {
+            updateBackpressure(command, Bytes.of(arguments.bytes(1)));
         }
         return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? rewriteError(reply) : reply;
     }
 
-    private boolean meetsBackpressure(RespCommandEntry command, RespArguments arguments) {
-        if (access.transaction().hasWritten() || !backpressure.appliesTo(script)) {
+    private void updateBackpressure(RespCommandEntry command, Bytes queue) {
+        if (CONSUMER_COMMANDS.contains(command.lowerName())) {
+            if (consumedQueues.add(queue) && backpressure.hasOvershoots(scriptName)) {
+                backpressure.remove(scriptName, request(), queue);
+            }
+        } else if (access.transaction().hasQueueOvershoot() && !consumedQueues.contains(queue)) {
+            backpressure.add(scriptName, request(), queue);
+        }
+    }
+
+    private boolean isRefusedByBackpressure(RespCommandEntry command, RespArguments arguments) {
+        if (access.transaction().hasWritten() || !backpressure.hasOvershoots(scriptName)) {
             return false;
         }
         Bytes queue = command.spec().family() == CommandFamily.QUEUE ? Bytes.of(arguments.bytes(1)) : null;
-        return backpressure.refuses(access, script, request(), queue);
+        return backpressure.refuses(access, scriptName, request(), queue);
     }
 
     /** SELECT applies only to the script. */

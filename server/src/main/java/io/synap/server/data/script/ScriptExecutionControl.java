@@ -73,7 +73,7 @@ public final class ScriptExecutionControl {
     boolean mayRefuseAllocation;
 
     /** The coroutine that has called the running Java function. */
-    long calling;
+    long callingCoroutine;
 
     private boolean hasRefusedAllocation;
     private boolean isGcAggressive;
@@ -156,12 +156,13 @@ public final class ScriptExecutionControl {
     }
 
     /**
-     * Whether the present {@code redis.call} can yield. Only for the thread of the interpreter.
+     * Whether the current {@code redis.call} can yield. Only the interpreter's thread may call this.
      *
-     * @param inSession whether the script is in a session, where it is not preempted but may yield for a load
+     * @param inSession whether the script runs in an idempotency session, where it may yield to load sealed events even
+     *     though preemption is disabled
      */
     boolean canSuspendInCommand(boolean inSession) {
-        return (mayYield || inSession) && LuaCApi.isYieldable(calling);
+        return (mayYield || inSession) && LuaCApi.isYieldable(callingCoroutine);
     }
 
     /** Called before the first write of a script; false if it was stopped. */

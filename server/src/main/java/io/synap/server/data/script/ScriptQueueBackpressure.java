@@ -12,22 +12,28 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses the first write of a script while a queue that it has overfilled is above its capacity. Thread-safe.
+ * Refuses a script's first write while a queue that the script has overfilled is still over capacity. Thread-safe.
  *
- * <p>A script that has written may publish to a full queue, so backpressure has to stop its next run. The declared keys do not tell to
- * which queues that run publishes: a script need not declare them, and one that drains the queue declares it too. So the node remembers
- * each overshoot. If it forgets one, the script overshoots once more, and no data is lost.
+ * <p>A script that has written may publish to a full queue, so backpressure has to stop its next run. The declared keys
+ * do not identify the target queues: a script need not declare them, and a consumer declares them too. The node
+ * therefore records each overshoot in memory. If a record is dropped, the script overshoots once more, and no data is
+ * lost.
  */
 final class ScriptQueueBackpressure {
     private static final int OVERSHOOTS_MAX = 1024;
 
-    /** By the digest of a script or the name of a function. Changed under the lock of this. */
+    /** The overshoots, keyed by script digest or function name. Writes hold this object's lock. */
     private final Map<String, Set<Overshoot>> overshoots = new ConcurrentHashMap<>();
 
     private int count;
 
-    /** @param nameArguments tells this run from those in which the same script publishes to other queues */
-    private record Overshoot(Bytes queue, int nameArguments) {
+    /**
+     * A queue that a script has overfilled.
+     *
+     * @param argumentsHash the hash of the script arguments that occur in the queue's name. It distinguishes runs of
+     *     the same script that publish to different queues
+     */
+    private record Overshoot(Bytes queue, int argumentsHash) {
         static Overshoot of(Bytes queue, List<byte[]> arguments) {
             String name = new String(queue.toArray(), StandardCharsets.ISO_8859_1);
             int hash = 0;
@@ -39,7 +45,7 @@ final class ScriptQueueBackpressure {
         }
     }
 
-    /** @param arguments those of the command that runs the script */
+    /** Records an overshoot by the script run with these EVAL or FCALL arguments. */
     synchronized void add(String script, List<byte[]> arguments, Bytes queue) {
         if (count == OVERSHOOTS_MAX) {
             overshoots.clear();
@@ -52,32 +58,34 @@ final class ScriptQueueBackpressure {
         }
     }
 
-    private synchronized void remove(String script, Overshoot ended) {
-        Set<Overshoot> own = overshoots.get(script);
-        if (own != null && own.remove(ended)) {
+    synchronized void remove(String script, List<byte[]> arguments, Bytes queue) {
+        Set<Overshoot> scriptOvershoots = overshoots.get(script);
+        if (scriptOvershoots != null && scriptOvershoots.remove(Overshoot.of(queue, arguments))) {
             count--;
-            if (own.isEmpty()) {
+            if (scriptOvershoots.isEmpty()) {
                 overshoots.remove(script);
             }
         }
     }
 
-    boolean appliesTo(String script) {
+    boolean hasOvershoots(String script) {
         return overshoots.containsKey(script);
     }
 
     /**
      * Whether the first write of a script must be refused.
      *
-     * @param target the queue of that write, if it has one. Such a write can drain the queue, and a publish meets its limit by itself
+     * @param target the queue that the write operates on, or null. That queue is exempt, because the write may drain
+     *     it, and a publish has its own capacity check
      */
     boolean refuses(ShardAccessor access, String script, List<byte[]> arguments, @Nullable Bytes target) {
-        for (Overshoot each : overshoots.getOrDefault(script, Set.of())) {
-            if (!Objects.equals(each.queue(), target) && each.equals(Overshoot.of(each.queue(), arguments))) {
-                if (exceedsBounds(access, each.queue().toArray())) {
+        for (Overshoot overshoot : overshoots.getOrDefault(script, Set.of())) {
+            if (!Objects.equals(overshoot.queue(), target)
+                    && overshoot.equals(Overshoot.of(overshoot.queue(), arguments))) {
+                if (exceedsBounds(access, overshoot.queue().toArray())) {
                     return true;
                 }
-                remove(script, each);
+                remove(script, arguments, overshoot.queue());
             }
         }
         return false;
@@ -86,7 +94,7 @@ final class ScriptQueueBackpressure {
     private static boolean exceedsBounds(ShardAccessor access, byte[] queue) {
         int shard = HashSlots.shardOf(queue);
         try {
-            return access.transaction().mayUse(shard)
+            return access.transaction().isShardAllowed(shard)
                     && access.openAt(shard).queues().exceedsBounds(queue);
         } finally {
             access.close();

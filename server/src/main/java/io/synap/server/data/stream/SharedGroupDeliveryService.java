@@ -143,7 +143,7 @@ public final class SharedGroupDeliveryService {
         SharedGroupService.checkDuration("the lease", leaseMillis);
         admitConsumer(room, group, consumer);
         if (access.transaction().dryRun() != null && !noAck && isAtPendingMax(room, group)) {
-            access.transaction().noteUnreadRoom(room);
+            access.transaction().noteRefusedRead(room);
         }
         begin(OperationType.SHARED_READ, room, group);
         SharedGroupService.checkName(consumer);
@@ -153,18 +153,20 @@ public final class SharedGroupDeliveryService {
         OperationOutcome outcome = execute(writer.end(), sink);
         ErrorCode rejection = outcome.rejection();
         if (rejection != null && rejection.isCapacityRefusal()) {
-            access.transaction().noteUnreadRoom(room);
+            access.transaction().noteRefusedRead(room);
         }
         return outcome;
     }
 
-    /** A dry run applies no operation, so no outcome tells it that the group would refuse a read. */
+    /** Predicts whether pending_max would refuse a read. A dry run needs this, because it applies no operation. */
     private boolean isAtPendingMax(NativeRange room, NativeRange group) {
         try {
             StreamRoom found = access.openRoom(room.address(), room.length());
-            RoomConsumerGroups all = found == null ? null : found.groups();
-            SharedConsumerGroup its = all == null ? null : all.find(group.address(), group.length());
-            return its != null && its.isFull() && its.availableCount() == 0 && its.lag() > 0;
+            SharedConsumerGroup consumerGroup = SharedGroupService.find(found == null ? null : found.groups(), group);
+            return consumerGroup != null
+                    && consumerGroup.isFull()
+                    && consumerGroup.availableCount() == 0
+                    && consumerGroup.lag() > 0;
         } finally {
             access.close();
         }
@@ -348,7 +350,7 @@ public final class SharedGroupDeliveryService {
             if (consumerGroup != null
                     && consumerGroup.consumerCount() >= RetainedHeapLimit.CONSUMERS_MIN
                     && consumerGroup.consumer(consumer.address(), consumer.length()) == null) {
-                access.transaction().noteUnreadRoom(room);
+                access.transaction().noteRefusedRead(room);
                 throw RetainedHeapLimit.refusal();
             }
         } finally {

@@ -126,7 +126,7 @@ public final class BlockingCommand {
         suspended.allowUnblock(reply -> replyOnTimeout(attempt, reply));
         suspension = suspended;
         long waitedMillis = connection.route().blockedMillis();
-        suspended.sinceNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
+        suspended.blockedSinceNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
         suspended.scheduleTimeout(BlockingTimeoutRewriter.remainingMillis(timeoutMillis, waitedMillis));
     }
 

@@ -107,7 +107,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      */
     private long timedOutBytes = Long.MIN_VALUE;
 
-    /** When the first request of the input began to block on a former leader; empty if it has not. */
+    /** The time at which the next buffered request began to block on a former leader; empty if it did not block. */
     private OptionalLong blockedSinceNanos = OptionalLong.empty();
 
     /** A protocol error that has to follow the replies of the upstream. */
@@ -232,7 +232,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             currentUpstream.send(RespRequestEncoder.encode(List.of("PING")));
         }
         if (command != null && blockedSinceNanos.isPresent()) {
-            currentUpstream.sendOnce(
+            currentUpstream.sendNonRetryable(
                     BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
         } else {
             currentUpstream.send(request, start, end, command != null && command.isRetryable());
@@ -249,14 +249,14 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return Decision.FORWARDED;
     }
 
-    /** The time since the present request began to block on a former leader; 0 if it has not. */
+    /** Returns the time since the current request began to block on a former leader; 0 if it did not block. */
     long blockedMillis() {
         return blockedSinceNanos.isEmpty()
                 ? 0
                 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - blockedSinceNanos.getAsLong());
     }
 
-    /** The present request has been forwarded, executed or refused. */
+    /** Called when the current request has been forwarded, executed or refused. */
     void endRequest() {
         blockedSinceNanos = OptionalLong.empty();
     }
@@ -584,7 +584,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return frameEncoder != null;
     }
 
-    /** The leadership of this node ends. A blocked command continues at the next leader, with the remainder of its timeout. */
+    /** Called when this node steps down. A blocked command continues on the next leader with its remaining timeout. */
     void onStepDown() {
         if (client.hasLocalState() || (client.isForwarded() && frameEncoder == null)) {
             connection.closeWhenSent();
@@ -595,7 +595,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         SuspendedCommand blocked = connection.blockReasons().suspension();
         if (blocked != null && blocked.request != null) {
-            blockedSinceNanos = OptionalLong.of(blocked.sinceNanos);
+            blockedSinceNanos = OptionalLong.of(blocked.blockedSinceNanos);
             connection.blockReasons().endSuspension();
             connection.input().prepend(List.of(Unpooled.wrappedBuffer(blocked.request)));
         } else if (blocked != null && frameEncoder != null && blocked.awaitsOtherClients()) {

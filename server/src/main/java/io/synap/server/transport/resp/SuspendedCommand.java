@@ -36,8 +36,8 @@ public final class SuspendedCommand {
      */
     byte @Nullable [] request;
 
-    /** When the timeout of {@link #request} has started. */
-    long sinceNanos;
+    /** The time at which {@link #request} began to block, possibly on a former leader. */
+    long blockedSinceNanos;
 
     /** The awaited resources; any thread can read it. */
     public volatile List<AwaitedResource> awaitedResources = List.of();

@@ -60,9 +60,12 @@ final class ForwardedRequest {
         this.deadlineNanos = sentNanos + call.routingNanosLeft;
     }
 
-    /** Keeps the remainder of the timeout for the case that this node reroutes the request. A long poll can meet many failovers. */
-    void keepDeadline() {
-        // The wait for earlier requests or for the target of a cancel has no timeout.
+    /**
+     * Saves the remaining routing timeout in the call, in case this node reroutes it. A long poll is exempt, because it
+     * can outlast many failovers.
+     */
+    void saveRemainingTimeout() {
+        // Waiting for earlier requests, or for the target of a cancel, does not count towards the timeout.
         if (!call.mayWait() && !call.awaitsEarlierRequests() && call.cancelTarget == 0) {
             call.routingNanosLeft = deadlineNanos - System.nanoTime();
         }

@@ -330,7 +330,7 @@ final class ShardGroupForwarder {
     private void executeLocally(ForwardedRequest request) {
         if (!areBusy(request.shards, null) && !connection.pipeline().isHeld()) {
             subscriptions.ended(request.call.number());
-            request.keepDeadline();
+            request.saveRemainingTimeout();
             connection.pipeline().retryLocally(remove(request.call.number()).call);
         }
     }

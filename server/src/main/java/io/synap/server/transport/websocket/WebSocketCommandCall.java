@@ -56,7 +56,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     /** If this call is a cancel, whether another node has already cancelled its target. */
     boolean hasCancelled;
 
-    /** The remainder of the timeout for finding the node that executes it. All its attempts share that timeout. */
+    /** The remaining time to route this request to the node that executes it. All attempts share this timeout. */
     long routingNanosLeft = ForwardedRequest.WAIT_NANOS_MAX;
 
     private int attempts;

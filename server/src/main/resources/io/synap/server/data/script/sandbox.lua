@@ -118,7 +118,7 @@ function table.remove(list, position)
 end
 
 -- Coroutines. The hook that preempts a script yields no value. A script's own yield has true before its values.
--- A command that waits for sealed events yields its arguments. The parent repeats it, and so yields in turn.
+-- A command that waits for sealed events yields its arguments. The parent coroutine retries it, which propagates the yield.
 
 -- For each coroutine, the one that coroutine.running returns within it.
 local visible = setmetatable({}, {__mode = 'kv'})
@@ -127,9 +127,9 @@ local function complete(thread, succeeded, ...)
   if not succeeded or status(thread) == 'dead' then return succeeded, ... end
   if ... == true then return ... end
   if not ... then return complete(thread, resume(thread)) end
-  local raises = own.raises()
+  local raises = own.postponed_raises()
   local reply = redis.pcall(...)
-  if raises and type(reply) == 'table' and reply.err then own.raise(thread) end
+  if raises and type(reply) == 'table' and reply.err then own.raise_on_resume(thread) end
   return complete(thread, resume(thread, reply))
 end
 
@@ -179,15 +179,15 @@ local function catch(succeeded, ...)
   return false, caught((...))
 end
 
--- A coroutine cannot start with a function of Java.
-local commands = {}
+-- The body of a coroutine must be a Lua function, so these Java builtins get Lua wrappers.
+local wrappers = {}
 for _, command in ipairs({redis.call, redis.pcall}) do
-  commands[command] = function(...) return command(...) end
+  wrappers[command] = function(...) return command(...) end
 end
 
 -- Lua cannot yield within its own pcall, so a function of the script runs in a coroutine.
 local function protect(action, ...)
-  action = commands[action] or action
+  action = wrappers[action] or action
   if type(action) == 'function' and not native[action] then
     local thread = create(action)
     visible[thread] = visible[running()]

@@ -540,7 +540,7 @@ class ClusterWideCommandsTest {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             });
         }
-        var secondStep = rpc.startWithin(2000, shards -> {
+        var secondStep = rpc.startWithTimeout(2000, shards -> {
             for (int step = 1; step <= 2; step++) {
                 attempts.set(0);
                 assertThatThrownBy(() -> shards.query("moving", 1, new byte[0])).isInstanceOf(SynapException.class);

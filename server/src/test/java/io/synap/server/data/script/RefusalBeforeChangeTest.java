@@ -319,4 +319,25 @@ final class RefusalBeforeChangeTest {
             assertThat(client.call("STRLEN", "k")).isEqualTo(2000L);
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CONSUME PUBLISH", "PUBLISH CONSUME"})
+    void consumerScriptThatHasOverfilledItsQueueCanStillDrainIt(String order) throws IOException {
+        String worker = "redis.call('INCR', 'n') "
+                + order.replace("PUBLISH", "for i = 1, ARGV[1] do redis.call('QPUBLISH', 'q', 'child') end")
+                        .replace("CONSUME", "redis.call('QRECEIVE', 'q', 'c', 'NOACK')")
+                + " return redis.call('QLEN', 'q')";
+        assertThat(eval(worker, "4")).isEqualTo("4");
+        assertThat(eval(worker, "0")).isEqualTo("3");
+    }
+
+    @Test
+    void batchOfOversizedMessagesKeepsItsByteLimit() throws IOException {
+        redis.call("QCREATE", "oversized");
+        for (int i = 0; i < 8; i++) {
+            eval("redis.call('INCR', 'n') redis.call('QPUBLISH', 'oversized', string.rep('x', 2000000))");
+        }
+        server.post("/api/v1/queues/oversized/receive", "{\"consumer\":\"c\",\"max\":8,\"no_ack\":true}");
+        assertThat(redis.call("QLEN", "oversized")).isEqualTo(6L);
+    }
 }

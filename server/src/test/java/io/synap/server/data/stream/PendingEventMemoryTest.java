@@ -228,7 +228,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void anAppendAfterAThrottledReadTrimsOrIsRefused() throws IOException {
+    void anAppendAfterAThrottledReadKeepsUndeliveredEvents() throws IOException {
         call("XADD results * f old");
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
@@ -239,8 +239,9 @@ final class PendingEventMemoryTest {
         assertThat(call(script + "results MAXLEN 1 * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN results")).isEqualTo("1");
         for (String trim : List.of("MAXLEN 1", "MINID 18")) {
-            assertThat(call(script + "room " + trim + " * f v")).contains("whose read was refused");
+            assertThat(call(script + "room " + trim + " * f v")).doesNotContain("LIMITREACHED");
         }
+        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS + 2));
         assertThat(call(script + "room MAXLEN " + EVENTS + " * f v")).doesNotContain("LIMITREACHED");
         assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
     }

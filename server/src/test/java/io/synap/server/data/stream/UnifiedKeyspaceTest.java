@@ -7,6 +7,8 @@ import io.synap.engine.Shard;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
+import io.synap.server.core.limit.FakeHeap;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestHttpClient;
@@ -398,5 +400,40 @@ class UnifiedKeyspaceTest {
         assertThat(http("GET /bitmaps/days?end=9").path("count").asInt()).isEqualTo(2);
         assertThat(http("GET /bitmaps/days?end=9&unit=bit").path("count").asInt())
                 .isEqualTo(1);
+    }
+
+    /** Creates the rooms "free" and "full", with one undelivered event each. The group of "full" is at pending_max. */
+    private void createFreeAndFullRooms() throws Exception {
+        call("XADD free 1-1 f v");
+        call("XGROUP CREATE free g 0");
+        call("XADD full 1-1 f v");
+        call("XADD full 2-1 f v");
+        http("PUT /streams/full/groups/g {\"from\":\"first\",\"pending_max\":1}");
+        call("XREADGROUP GROUP g c STREAMS full >");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"XTRIM full MAXLEN 0, 2", "DEL full, 2", "XADD full MAXLEN 1 * f v, 3"})
+    void multiRoomReadThatSkipsAFullGroupLosesNoEvent(String removal, String length) throws Exception {
+        createFreeAndFullRooms();
+        for (String command :
+                List.of("MULTI", "XREADGROUP GROUP g c STREAMS free full > >", "XACK full g 1-1", removal, "EXEC")) {
+            call(command);
+        }
+        assertThat(call("XLEN full")).isEqualTo(length);
+    }
+
+    @Test
+    void multiRoomReadThatFailsInItsFirstRoomProtectsTheOthers() throws Exception {
+        createFreeAndFullRooms();
+        for (int i = 0; i < RetainedHeapLimit.CONSUMERS_MIN; i++) {
+            call("XGROUP CREATECONSUMER full g c" + i);
+        }
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(66, 0);
+            call("EVAL redis.pcall(unpack(ARGV));redis.call('XADD','free','MAXLEN',1,'*','f','v') 0"
+                    + " XREADGROUP GROUP g new STREAMS full free > >");
+        }
+        assertThat(call("XRANGE free 1-1 1-1")).contains("1-1");
     }
 }

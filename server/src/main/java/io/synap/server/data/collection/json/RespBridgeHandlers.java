@@ -308,7 +308,8 @@ public final class RespBridgeHandlers {
             writeResult(job, encoded.resultNow(), call.out(), writer);
             return;
         }
-        // The client must be able to kill its script. In a session, only one that has written is suspended.
+        // A script does not hold back later commands, so that its client can send SCRIPT KILL. In a session it does,
+        // because there a script is suspended only after a write, when it cannot be killed.
         if (job.spec().writes() && (job.spec().family() != CommandFamily.SCRIPT || job.session() != null)) {
             call.holdLaterCommands();
         }
@@ -352,9 +353,10 @@ public final class RespBridgeHandlers {
     }
 
     /**
-     * Executes the steps as one shard transaction, and within a session only once. Only a suspended script completes later.
+     * Executes the steps as one shard transaction, and at most once within a session. The returned future is already
+     * complete unless a script was suspended.
      *
-     * @param last false if the request keeps waiting after a null reply
+     * @param isLastAttempt false if the request keeps waiting after a null reply
      */
     private CompletableFuture<byte[]> executeAtomically(Job job, boolean isLastAttempt) {
         long bytes = IdempotentRequestExecutor.LOG_BYTES;

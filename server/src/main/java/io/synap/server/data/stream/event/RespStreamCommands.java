@@ -12,6 +12,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.node.RestrictionException;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
@@ -103,8 +104,7 @@ public final class RespStreamCommands {
 
     private void encode(RespCommandContext call, int idIndex, boolean create) {
         streamService.beginAppend(call.nameAt(1), create);
-        if (options.trims()) {
-            ensureKeepsUnread(call, options.trim());
+        if (options.trims() && admitTrim(call, options.trim())) {
             streamService.withTrim(options.trim());
         }
         if (options.hasId) {
@@ -117,35 +117,42 @@ public final class RespStreamCommands {
         }
     }
 
-    /** Refuses a trim of events that Redis would have delivered to an earlier read of the transaction. No later command writes. */
-    private void ensureKeepsUnread(RespCommandContext call, Trim trim) {
-        if (!call.access().transaction().isUnreadRoom(call.nameAt(1))) {
-            return;
+    /**
+     * Returns whether XADD may trim. It must keep the events that Redis would have delivered to an earlier read of the
+     * transaction. After a write it skips the trim, because a refusal would lose the new event.
+     *
+     * @throws RestrictionException if the trim could remove such events, and nothing has changed yet
+     */
+    private boolean admitTrim(RespCommandContext call, Trim trim) {
+        if (!call.access().transaction().hasRefusedRead(call.nameAt(1))) {
+            return true;
         }
         try {
             StreamRoom room = streamService.open(call.nameAt(1));
             RoomConsumerGroups groups = room == null ? null : room.groups();
             if (groups == null) {
-                return;
+                return true;
             }
             for (SharedConsumerGroup group : groups.all()) {
-                if (canRemoveUnread(trim, group)) {
+                if (canRemoveUndelivered(trim, group)) {
+                    if (call.access().transaction().followsWrite()) {
+                        return false;
+                    }
                     TransactionDryRun dryRun = call.access().transaction().dryRun();
                     if (dryRun != null) {
                         dryRun.markIndependent();
                     }
                     throw new RestrictionException(
-                            ErrorCode.LIMIT_REACHED,
-                            "the trim would remove events whose read was refused (pending_max, memory.max);"
-                                    + " acknowledge pending events first");
+                            ErrorCode.LIMIT_REACHED, ShardTransaction.UNDELIVERED_EVENTS_MESSAGE);
                 }
             }
+            return true;
         } finally {
             streamService.close();
         }
     }
 
-    private static boolean canRemoveUnread(Trim trim, SharedConsumerGroup group) {
+    private static boolean canRemoveUndelivered(Trim trim, SharedConsumerGroup group) {
         if (trim.by() == Trim.By.LENGTH) {
             return group.lag() >= trim.bound();
         }

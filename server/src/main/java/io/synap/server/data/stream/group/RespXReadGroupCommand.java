@@ -172,6 +172,10 @@ final class RespXReadGroupCommand {
                 // Events of earlier rooms are already pending for this consumer, so an error must not replace them in
                 // the reply.
                 if (request.roomsWritten == 0) {
+                    if (e.code().isCapacityRefusal()) {
+                        request.rooms.forEach(
+                                room -> reader.access().transaction().noteRefusedRead(roomName.set(room)));
+                    }
                     throw e;
                 }
             }

@@ -6,29 +6,35 @@ import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 
-/** Shortens the timeout of a blocked command that a member sends to the next leader, which can be of any version. Stateless. */
+/**
+ * Reduces the timeout argument of a blocked command that is resent after a leader change. Rewriting the argument works
+ * with leaders of any version. Stateless.
+ */
 public final class BlockingTimeoutRewriter {
     private BlockingTimeoutRewriter() {}
 
-    /** What is left of a timeout. That is at least one millisecond, because 0 means no timeout. */
+    /** Returns the remaining timeout. An expired timeout becomes one millisecond, because 0 means no timeout. */
     public static long remainingMillis(long timeoutMillis, long waitedMillis) {
         return timeoutMillis == 0 ? 0 : Math.max(1, timeoutMillis - waitedMillis);
     }
 
-    /** Encodes a request with the remainder of its timeout. A leader has blocked it, so its arguments are valid. */
+    /** Encodes a request with its remaining timeout. The former leader has already validated the arguments. */
     public static byte[] encode(String lowerName, RespArguments arguments, long waitedMillis) {
         return switch (lowerName) {
             case "blpop", "brpop", "brpoplpush", "blmove", "bzpopmin", "bzpopmax" ->
                 rewrite(arguments, arguments.count() - 1, true, waitedMillis);
             case "blmpop", "bzmpop" -> rewrite(arguments, 1, true, waitedMillis);
-            case "xreadgroup" -> rewrite(arguments, optionValue(arguments, 1, "BLOCK"), false, waitedMillis);
-            case "qreceive" -> rewrite(arguments, optionValue(arguments, 3, "WAIT"), false, waitedMillis);
+            case "xreadgroup" -> rewrite(arguments, optionValueIndex(arguments, 1, "BLOCK"), false, waitedMillis);
+            case "qreceive" -> rewrite(arguments, optionValueIndex(arguments, 3, "WAIT"), false, waitedMillis);
             default -> RespRequestEncoder.encode(arguments);
         };
     }
 
-    /** The index of an option's last value. The name of a group, consumer or room can look like an option. */
-    private static int optionValue(RespArguments arguments, int first, String option) {
+    /**
+     * Returns the index of an option's last value, or -1. Group, consumer and room names are skipped, because they can
+     * equal an option name.
+     */
+    private static int optionValueIndex(RespArguments arguments, int first, String option) {
         int index = -1;
         for (int i = first;
                 i < arguments.count() - 1 && !arguments.is(i, "STREAMS");

@@ -117,7 +117,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         return sentBytes == repliedBytes && !inReply;
     }
 
-    /** Since when the request that the leader has released first was blocked there; empty if it was not blocked. */
+    /** Returns when the first request that the leader has released began to block; empty if it did not block. */
     public OptionalLong blockedSinceNanos() {
         return hasFlag(RelayCheckpoint.RELEASED) ? blockedSinceNanos : OptionalLong.empty();
     }
@@ -155,7 +155,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     /** Adds an encoded request that must not be executed twice. */
-    public void sendOnce(byte[] encoded) {
+    public void sendNonRetryable(byte[] encoded) {
         send(encoded);
         nonRetryableEndOffset = sentBytes;
     }
