@@ -61,7 +61,8 @@ final class SharedGroupCliCommands {
                 .with(CliParameter.text(
                         "--from WHERE",
                         "from",
-                        "Where a new group starts: first, last, an offset, a stream ID, or a time; default: first."))
+                        "Where a new group starts: first, last (only new events), an offset, a stream ID, or a time;"
+                                + " default: first."))
                 .with(CliParameter.time(
                         "--lease TIME",
                         "lease_ms",

@@ -20,7 +20,7 @@ public record From(String place, Optional<String> cursor) {
         return FIRST;
     }
 
-    /** The newest event. */
+    /** The newest event. A shared group starts after it. */
     public static From last() {
         return LAST;
     }

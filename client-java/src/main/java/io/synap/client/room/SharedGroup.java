@@ -64,7 +64,8 @@ public final class SharedGroup<T> {
 
     /**
      * Creates the group, which starts to read at this position. Fails with GROUP_EXISTS if an exclusive group has this
-     * name, and with INVALID_ARGUMENT if a shared group has it.
+     * name, and with INVALID_ARGUMENT if a shared group has it. Both {@link From#last} and {@link From#next} skip all
+     * existing events.
      */
     public CompletionStage<SharedGroupInfo> create(From from, SharedGroupSettings settings) {
         if (from.cursor().isPresent()) {

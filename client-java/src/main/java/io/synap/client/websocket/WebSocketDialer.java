@@ -51,6 +51,7 @@ final class WebSocketDialer {
 
     WebSocketClientConnection dial(URI endpoint, InetAddress... addresses) throws IOException {
         StringJoiner reasons = new StringJoiner("; ");
+        LoginRefusedException refusal = null;
         for (InetAddress address : addresses) {
             try {
                 return connect(endpoint, address);
@@ -58,10 +59,13 @@ final class WebSocketDialer {
                 if (addresses.length == 1) {
                     throw e;
                 }
+                if (e instanceof LoginRefusedException refused) {
+                    refusal = refused;
+                }
                 reasons.add(address.getHostAddress() + ": " + e.getMessage());
             }
         }
-        throw new IOException(reasons.toString());
+        throw refusal != null ? refusal : new IOException(reasons.toString());
     }
 
     private WebSocketClientConnection connect(URI endpoint, InetAddress address) throws IOException {

@@ -4,6 +4,7 @@ import static io.synap.client.websocket.TransportFixtures.call;
 import static io.synap.client.websocket.TransportFixtures.failure;
 import static io.synap.client.websocket.TransportFixtures.result;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.AwaitilityDefaults;
 import io.synap.client.error.ClientFault;
@@ -83,8 +84,7 @@ final class ConnectTest {
         }
     }
 
-    @Test
-    void dialerTriesNextResolvedAddressWhenFirstRefuses() throws Exception {
+    private static WebSocketDialer dialer() {
         WebSocketClientConnection.Owner nobody = new WebSocketClientConnection.Owner() {
             @Override
             public void repeat(OutboundClientCall clientCall) {}
@@ -98,12 +98,29 @@ final class ConnectTest {
             @Override
             public void pinged() {}
         };
+        return new WebSocketDialer(nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
+    }
+
+    @Test
+    void dialerReportsRefusedLoginWhenHostHasSeveralAddresses() throws Exception {
+        Script unauthorized = wire -> {
+            wire.handshakeRequest();
+            wire.raw("HTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\n\r\n");
+        };
+        InetAddress address = InetAddress.getLoopbackAddress();
+        try (ScriptedServer server = new ScriptedServer(unauthorized, unauthorized)) {
+            assertThatThrownBy(() -> dialer().dial(server.uri(), address, address))
+                    .isInstanceOf(LoginRefusedException.class);
+            assertThat(server.accepted()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void dialerTriesNextResolvedAddressWhenFirstRefuses() throws Exception {
         try (ScriptedServer server =
                 new ScriptedServer(wire -> wire.performHandshake().ignoreAll())) {
-            WebSocketDialer dialer = new WebSocketDialer(
-                    nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
             WebSocketClientConnection connection =
-                    dialer.dial(server.uri(), InetAddress.getByName("127.0.0.2"), InetAddress.getLoopbackAddress());
+                    dialer().dial(server.uri(), InetAddress.getByName("127.0.0.2"), InetAddress.getLoopbackAddress());
             connection.abort();
             assertThat(server.accepted()).isEqualTo(1);
         }

@@ -116,8 +116,9 @@ final class JobRunHistory {
      */
     long requireCapacity(JobStore.Contents contents, JobType type) {
         QueueStats queue = open(type);
-        long depthMax = queue.settings().maxDepth().orElse(0);
-        long room = Math.min(freeRuns(contents, type), (depthMax == 0 ? OPEN_MAX : depthMax) - queue.depth());
+        long configuredMax = queue.settings().maxDepth().orElse(0);
+        long depthMax = configuredMax == 0 ? OPEN_MAX : configuredMax;
+        long room = Math.min(freeRuns(contents, type), depthMax - queue.depth());
         if (room <= 0) {
             throw new SynapException(
                     ErrorCode.QUEUE_FULL,

@@ -119,14 +119,24 @@ public final class TimestampParser {
             return nanos();
         }
         start(value, 0);
-        return readDate() && next == value.length() && year != NONE && isValidDate() ? nanos() : 0;
+        boolean wasDayFirst = dayFirst;
+        if (readDate() && next == value.length() && year != NONE && isValidDate()) {
+            return nanos();
+        }
+        dayFirst = wasDayFirst;
+        return 0;
     }
 
     /** The end of the time that starts at this index; -1 if none does. It has hours and minutes at least. */
     @SuppressWarnings({"ReferenceEquality", "StringEquality"}) // Comparing the characters costs as much as the scan.
     int scan(String line, int from) {
         if (line != text || from != scannedFrom) {
+            boolean wasDayFirst = dayFirst;
             scannedEnd = read(line, from);
+            if (scannedEnd < 0 || shape == Shape.NO_DATE) {
+                // Text that only resembles a date, such as an IP address, must not change the day and month order.
+                dayFirst = wasDayFirst;
+            }
             scannedFrom = from;
         }
         return scannedEnd;

@@ -103,4 +103,14 @@ class TimestampParserTest {
         assertThat(Instant.EPOCH.plusNanos(next.timeNanos())).isEqualTo("2025-06-01T08:00:00Z");
         assertThat(read("01/06/2025 10:00:00")).isEqualTo("2025-01-06T09:00:00Z");
     }
+
+    @Test
+    void textThatIsNotADateDoesNotChangeDayMonthOrder() {
+        assertThat(List.of("45.10.20", "13.10.20.5", "31/02/2025 10:00:00", "10:00:00 45.10.20"))
+                .allSatisfy(text -> {
+                    TimestampParser parser = new TimestampParser();
+                    assertThat(parser.parse(text)).isZero();
+                    assertThat(parser.isDayFirst()).as(text).isFalse();
+                });
+    }
 }

@@ -25,7 +25,7 @@ final class RespRateLimitCommands {
             throw call.arityError();
         }
         long quantity = call.count() > QUANTITY_INDEX ? call.integer(QUANTITY_INDEX) : 1;
-        long periodSeconds = Math.min(call.integer(4), Long.MAX_VALUE / MILLIS_PER_SECOND);
+        long periodSeconds = Math.clamp(call.integer(4), 0, Long.MAX_VALUE / MILLIS_PER_SECOND);
         // In redis-cell, max_burst excludes the first request.
         long limit = Math.min(call.integer(2), Long.MAX_VALUE - 1) + 1;
         RateLimit rate = RateLimit.of(limit, call.integer(3), periodSeconds * MILLIS_PER_SECOND);

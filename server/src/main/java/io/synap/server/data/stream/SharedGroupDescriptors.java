@@ -234,7 +234,8 @@ public final class SharedGroupDescriptors {
                     "stream.group_create", "Creates a group, or changes its settings.")
             .takes(optional(
                     TYPE,
-                    FROM,
+                    FROM.about("Where a new group starts: first, last (only new events), an offset, a stream id, or a"
+                            + " time."),
                     StreamDescriptors.FROM_MS,
                     SHARED_GROUP_SETTINGS,
                     STRATEGY,

@@ -63,6 +63,8 @@ public final class StreamDescriptors {
     public static final Field FROM = string(
             "from",
             "Where to start: first, last, next, an offset, a stream id, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field PAGE_FROM =
+            FROM.about("Where to start: first, last, an offset, a stream id, or a time such as 2026-01-31T12:00:00Z.");
     public static final Field FROM_MS = integer("from_ms", "Start at this time, instead of from.");
     public static final Field REVERSE = flag("reverse", "Read from newer to older events.");
     public static final Field CORRELATION_ID = string("correlation_id", "Only events with this correlation id.");
@@ -243,7 +245,7 @@ public final class StreamDescriptors {
     public static final CommandSpec READ = ON_ROOM.read(
                     "stream.read", "Returns a page of a room's events, with optional long polling.")
             .takes(optional(
-                    FROM,
+                    PAGE_FROM,
                     FROM_MS,
                     CommonCommandFields.LIMIT,
                     CommonCommandFields.WAIT_MS,

@@ -110,7 +110,7 @@ public final class TopicDescriptors {
 
     public static final CommandRoute RECORDS_ROUTE = get("/api/v1/topics/{topic}/partitions/{partition}/records")
             .query(optional(
-                    StreamDescriptors.FROM,
+                    StreamDescriptors.PAGE_FROM,
                     StreamDescriptors.FROM_MS,
                     CommonCommandFields.PAGING,
                     CommonCommandFields.WAIT_MS))

@@ -42,6 +42,17 @@ final class RateLimiterTest {
     }
 
     @Test
+    void throttleRefusesNegativePeriodThatOverflowsInMilliseconds() throws Exception {
+        TestServer server = TestServer.start(config());
+        try (Closeable _ = server::close;
+                RespClient redis = new RespClient(server.respPort())) {
+            assertThat(redis.call("CL.THROTTLE", "login", "2", "3", Long.toString(Long.MIN_VALUE + 60)))
+                    .asString()
+                    .contains("must be positive");
+        }
+    }
+
+    @Test
     void transportsShareALimiterThatSurvivesARestart() throws Exception {
         TestServer first = TestServer.start(config());
         try (Closeable _ = first::close;

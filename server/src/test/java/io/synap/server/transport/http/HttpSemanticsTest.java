@@ -177,7 +177,8 @@ final class HttpSemanticsTest {
         assertThat(server.send("DELETE /api/v1/kv?confirm=all", "", "if-match", "*")
                         .statusCode())
                 .isEqualTo(400);
-        for (String option : List.of("xx", "nx", "get", "keep_ttl", "ttl=5", "expire_at_ms=5")) {
+        for (String option :
+                List.of("xx", "nx", "get", "keep_ttl", "ttl=5", "expire_at_ms=5", "expire_at=5", "at=5", "at_ms=5")) {
             HttpResponse<byte[]> both =
                     server.send("PUT /api/v1/kv/p-no?" + option, "{\"value\":1}", "content-type", "application/json");
             assertThat(both.statusCode()).as(option).isEqualTo(400);
